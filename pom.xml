@@ -21,6 +21,9 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <bcrypt.version>0.10.2</bcrypt.version>
+    <jboss-logging.version>3.6.1.Final</jboss-logging.version>
+    <elytron.version>2.9.4.Final</elytron.version>
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.42.0</errorprone.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
@@ -32,6 +35,7 @@
     <micrometer.version>1.18.0</micrometer.version>
     <logback.version>1.6.6</logback.version>
     <maven.compiler.release>17</maven.compiler.release>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <preact.version>10.28.0</preact.version>
@@ -64,6 +68,14 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <!-- Vert.x would bring one with known holes. -->
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -205,6 +217,26 @@
         <version>${axe.version}</version>
       </dependency>
       <dependency>
+        <groupId>at.favre.lib</groupId>
+        <artifactId>bcrypt</artifactId>
+        <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jboss.logging</groupId>
+        <artifactId>jboss-logging</artifactId>
+        <version>${jboss-logging.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.wildfly.security</groupId>
+        <artifactId>wildfly-elytron-x500-cert</artifactId>
+        <version>${elytron.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-registry-otlp</artifactId>
+        <version>${micrometer.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite.version}</version>
@@ -270,6 +302,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
           <version>3.21.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
         </plugin>
         <plugin>
           <groupId>org.vafer</groupId>
@@ -359,6 +396,22 @@
                 </requireMavenVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
+                <banDynamicVersions>
+                  <ignores>
+                    <ignore>dev.marmot</ignore>
+                  </ignores>
+                </banDynamicVersions>
+                <bannedDependencies>
+                  <message>This version has a known hole: see docs/SECURITY.md.</message>
+                  <excludes>
+                    <!-- CVE-2026-33870, CVE-2026-33871, CVE-2026-89044 -->
+                    <exclude>io.netty:*:(,4.2.18.Final)</exclude>
+                    <!-- CVE-2024-7254 -->
+                    <exclude>com.google.protobuf:protobuf-java:(,4.28.2)</exclude>
+                    <!-- CVE-2023-32697 -->
+                    <exclude>org.xerial:sqlite-jdbc:(,3.41.2.2)</exclude>
+                  </excludes>
+                </bannedDependencies>
                 <enforceBytecodeVersion>
                   <maxJdkVersion>17</maxJdkVersion>
                   <ignoredScopes>

@@ -55,3 +55,15 @@ groups:
         annotations:
           summary: "The clocks of the nodes differ by {{ $value }} s"
           description: "Replication does not depend on clocks; logs, and applications that write times, do."
+      - alert: MarmotCertificateExpires
+        expr: marmot_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate in {{ $labels.option }} expires within 30 days"
+          description: "Renew it; that needs no restart. A node whose certificate has expired does not replicate."
+      - alert: MarmotRefusedEntries
+        expr: increase(marmot_refused_entries_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The raft logs have entries that no node of Marmot wrote"
+          description: "Somebody else has the credentials of a node, or the raft port is open. Change them."

@@ -37,3 +37,10 @@ def folder(kept, task):
         sys.exit(f"cannot {task}: {e}; files and logs: {home}")
     if not kept:
         shutil.rmtree(home)
+
+
+def expect(what, answer, wanted):
+    """Prints what was tried; an error unless the answer has what is wanted."""
+    if wanted not in answer:
+        raise RuntimeError(f"{what}: expected {wanted!r}, got {answer[:600]!r}")
+    print(f"  {what}: {wanted}", flush=True)

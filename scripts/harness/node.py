@@ -14,9 +14,10 @@ SCRIPTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 LAUNCHER = os.path.join(SCRIPTS, "marmot")
 
 
-def marmot(*arguments):
+def marmot(*arguments, typed="", **environment):
     """Runs a command of the `marmot` tool; its output, or an error."""
-    done = subprocess.run([LAUNCHER, *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run([LAUNCHER, *arguments], capture_output=True, text=True, check=False, input=typed,
+                          env={**os.environ, **environment})
     if done.returncode != 0:
         raise RuntimeError(f"marmot {' '.join(arguments)}: {done.stdout}{done.stderr}")
     return done.stdout
@@ -51,6 +52,7 @@ class Node(Program):
         self.db = os.path.join(home, "app.db")
         self.raft = os.path.join(home, "raft")
         self.options = []  # of `marmot run`, beside those that every node has
+        self.launcher = LAUNCHER  # of the version that it runs
         self.disk = None  # a power.Disk, where power may be lost
 
     def create(self, sql):
@@ -62,7 +64,7 @@ class Node(Program):
 
     def command(self):
         """What starts the node."""
-        return [LAUNCHER, "run", f"--node-id={self.number}", f"--db-path={self.db}", f"--raft-path={self.raft}",
+        return [self.launcher, "run", f"--node-id={self.number}", f"--db-path={self.db}", f"--raft-path={self.raft}",
                 f"--bind={self.address}", f"--bind-pane=127.0.0.1:{self.pane}", *self.options]
 
     def environment(self, **more):

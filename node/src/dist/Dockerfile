@@ -1,7 +1,7 @@
-# docker build -t marmot --build-arg ARCHIVE=marmot-0.1.0-linux-amd64.tar.gz .
+# docker build -t marmot --build-arg RELEASE=0.1.0-linux-amd64 .
 FROM debian:bookworm-slim
-ARG ARCHIVE
-ADD ${ARCHIVE} /opt/
+ARG RELEASE
+ADD marmot-${RELEASE}.tar.gz /opt/
 RUN ln -s /opt/marmot/bin/marmot /usr/bin/marmot && marmot --version
 # The SQLite file belongs to the application: run both as the same user, on the same volume.
 USER 1000:1000

@@ -38,6 +38,8 @@ spec:
             - {name: MARMOT_DB_PATH, value: /data/shop.db}
             - {name: MARMOT_BOOTSTRAP, value: "1@shop-0.shop:8610,2@shop-1.shop:8610,3@shop-2.shop:8610"}
             - {name: MARMOT_BIND_PANE, value: "0.0.0.0:6010"}
+            - name: MARMOT_CLUSTER_SECRET
+              valueFrom: {secretKeyRef: {name: marmot, key: cluster-secret}}
             - name: AUTH_KEY
               valueFrom: {secretKeyRef: {name: marmot, key: auth-key}}
           ports:

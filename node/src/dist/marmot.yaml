@@ -15,6 +15,12 @@
 #  - 3@gamma:8610
 #join: alpha:8610
 
+# How the servers recognise each other: certificates (`marmot certs`), or a secret that all know.
+#tls-cert: /etc/marmot/node-1.crt
+#tls-key: /etc/marmot/node-1.key
+#tls-ca: /etc/marmot/ca.crt
+#cluster-secret-file: /etc/marmot/cluster-secret
+
 # The web page, metrics and commands. Beyond this machine it needs AUTH_KEY in /etc/marmot/environment.
 #bind-pane: localhost:6010
 

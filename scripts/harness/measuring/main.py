@@ -4,10 +4,10 @@ import os
 import sys
 
 from .. import command
-from . import busy, disk, join, large, pause, schema, speed
+from . import answers, busy, disk, join, large, pause, schema, speed
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
-                "schema": schema}
+                "schema": schema, "answers": answers}
 
 
 def measurement(name):
@@ -30,6 +30,7 @@ Measures clusters on this machine and prints the figures with their targets.
          (Linux; as root, since it makes a network of its own)
   schema a table of a million rows is changed on one node: how long do applications of the others wait
   busy   an application that reads first and writes later in its transactions: how many fail
+  answers how long status, metrics and the stream take while a node replicates at full speed
 
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")

@@ -180,7 +180,7 @@ def run(home, options):
     make_network()
     with contextlib.ExitStack() as spaces:
         nodes = [spaces.enter_context(CabledNode(number, os.path.join(home, f"n{number}"))) for number in (1, 2, 3)]
-        introduce(nodes, "--shards=2", "--inline-limit=0")  # else small writes need no shard
+        introduce(nodes, "--insecure", "--shards=2", "--inline-limit=0")  # else small writes need no shard
         for node in nodes:
             node.create("CREATE TABLE t(id INTEGER PRIMARY KEY)")
         cluster = Cluster(nodes)

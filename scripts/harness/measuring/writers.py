@@ -1,8 +1,10 @@
 """Applications beside the nodes: each writes small transactions, and remembers how long they took."""
+import json
 import sqlite3
 import time
 
 from ..applications import Applications
+from ..command import expect
 
 TABLE = "CREATE TABLE app_write(node INTEGER, n INTEGER, body TEXT, PRIMARY KEY(node, n))"
 
@@ -51,6 +53,13 @@ class Writers(Applications):
         super().__exit__(*exception)
         for node, figures in self.results.items():
             self.count[node], self.waits[node], self.took[node], self.failed[node] = figures
+
+    def expect_everywhere(self, node):
+        """An error unless all files of this node's cluster have what was written, and nothing else."""
+        node.ask("/api/v1/barrier", 60, "POST")
+        report = json.loads(node.ask("/api/v1/verify", 60, "POST"))["report"]
+        expect("the files", f"have {report['rows'] + report['leftOut']} rows, equal: {report['equal']}",
+               f"have {sum(self.count.values())} rows, equal: True")
 
     def slowest(self):
         """Seconds that the slowest write took."""

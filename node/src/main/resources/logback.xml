@@ -33,6 +33,8 @@
   <logger name="dev.marmot" level="${marmot.log.level:-INFO}">
     <appender-ref ref="EVENTS"/>
   </logger>
+  <!-- Who changed what: whatever the level is. -->
+  <logger name="audit" level="INFO"/>
   <!-- Ratis tells every election and every lost peer at WARN; our own logs say what matters of it. -->
   <logger name="org.apache.ratis" level="ERROR"/>
   <!-- Heartbeats that arrive while a node closes are errors to it; real failures reach our own code. -->

@@ -16,10 +16,15 @@
     }
   }
 
+  /** Who is logged in: user, role, and what proves that a change comes from this page. */
+  let session = { user: "", role: "viewer", csrfToken: "" };
+  const ROLES = ["viewer", "operator", "admin"];
+  const may = (role) => ROLES.indexOf(session.role) >= ROLES.indexOf(role);
+
   async function ask(method, path, headers = {}) {
     let answer;
     try {
-      answer = await fetch(path, { method, headers: { "X-Marmot-Page": "1", ...headers } });
+      answer = await fetch(path, { method, headers: { "X-CSRF-Token": session.csrfToken, ...headers } });
     } catch {
       throw new Problem(0, "The node does not answer.");
     }
@@ -29,12 +34,13 @@
   }
 
   /** Long work: the node says at once that it has begun, and later what came of it. */
-  async function work(path) {
+  async function work(path, tell) {
     const { id } = await ask("POST", path, { Prefer: "respond-async" });
     for (;;) {
       const job = await ask("GET", "/api/v1/jobs?id=" + id);
       if (job.state === "DONE") return job.result;
       if (job.state === "FAILED") throw new Problem(job.problem.status, job.problem.detail);
+      if (job.progress) tell({ ...job.progress, id });
       await new Promise((done) => setTimeout(done, 500));
     }
   }
@@ -180,8 +186,8 @@
       h("dl", { class: "facts number" }, facts.flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
       (told.problem || member.reason) && h("p", { class: "problem " + mood }, member.reason || told.problem),
       h("div", { class: "actions" },
-        h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
-        member.node !== status.node &&
+        may("operator") && h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
+        may("admin") && member.node !== status.node &&
           h("button", { onClick: () => open({ kind: "remove", node: member.node }) }, "Remove")));
   }
 
@@ -201,8 +207,8 @@
     };
     return h("section", { "aria-labelledby": "logs" },
       h("header", {}, h("h2", { id: "logs" }, "Raft logs"),
-        h("span", { class: "empty" }, "Drag a leader to another node, or press it."),
-        h("div", { class: "more" }, h("button", { onClick: () => open({ kind: "rebalance" }) }, "Rebalance"))),
+        may("operator") && h("span", { class: "empty" }, "Drag a leader to another node, or press it."),
+        may("operator") && h("div", { class: "more" }, h("button", { onClick: () => open({ kind: "rebalance" }) }, "Rebalance"))),
       h("div", { class: "card scroll" }, h("table", { class: "logs" },
         h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "log"), nodes.map((node) => h("th", { scope: "col", key: node }, name(node))),
           h("th", { scope: "col", class: "number" }, "term"), h("th", { scope: "col", class: "number" }, "lag"))),
@@ -213,7 +219,7 @@
             return h("td", { key: node, class: over === cell ? "over" : "", "data-log": log.log, "data-node": node,
               onDragOver: (event) => { event.preventDefault(); setOver(cell); }, onDragLeave: () => setOver(""), onDrop: drop(log, node) },
               log.leader === node
-                ? h("button", { class: "leads", draggable: true, title: "Move this leader",
+                ? h("button", { class: "leads", draggable: may("operator"), disabled: !may("operator"), title: "Move this leader",
                     "aria-label": `${name(node)} leads ${log.name}: move`,
                     onDragStart: (event) => event.dataTransfer.setData("text/plain", "log " + log.log),
                     onClick: () => open({ kind: "move", log, nodes, move }) }, "leads")
@@ -234,10 +240,12 @@
       const axis = { stroke: style.getPropertyValue("--soft"), grid: { stroke: style.getPropertyValue("--line"), width: 1 }, ticks: { show: false } };
       plot.current = new uPlot({
         width: place.current.clientWidth, height: 190,
-        axes: [axis, { ...axis, size: 62, values: (u, values) => values.map((value) => count(value) + unit) }],
-        scales: { y: { range: (u, low, high) => [0, Math.max(high || 0, 1) * 1.1] } },
-        series: [{}, ...nodes.map((node, i) => ({ label: name(node), stroke: COLOURS[i % COLOURS.length], width: 2, points: { show: false },
-          value: (u, value) => (value === null ? "–" : (value < 10 ? value.toFixed(1) : count(value)) + unit) }))],
+        legend: { live: false },
+        axes: [{ ...axis, space: 90, size: 30, values: (u, ticks) => ticks.map((at) => time(at * 1000)) },
+          { ...axis, size: 62, values: (u, values) => values.map((value) => value.toLocaleString("en") + unit) }],
+        scales: { x: { range: (u, first, last) => [Math.min(first, last - 60), last] },
+          y: { range: (u, low, high) => [0, Math.max(high || 0, 1) * 1.1] } },
+        series: [{}, ...nodes.map((node, i) => ({ label: name(node), stroke: COLOURS[i % COLOURS.length], width: 2, points: { show: false } }))],
       }, data(), place.current);
       const sizes = new ResizeObserver(() => plot.current.setSize({ width: place.current.clientWidth, height: 190 }));
       sizes.observe(place.current);
@@ -288,7 +296,7 @@
       h("div", { class: "sides" },
         h(Side, { title: "Lost", values: entry.losing, other: entry.present, none: "It was a delete." }),
         h(Side, { title: "There now", values: entry.present, other: entry.losing, none: "There is no such row." })),
-      lost && h("p", {}, h("button", { onClick: () => open({ kind: "restore", entry }) }, "Put the row that lost back")));
+      may("admin") && lost && h("p", {}, h("button", { onClick: () => open({ kind: "restore", entry }) }, "Put the row that lost back")));
   }
 
   function Kept({ status, act, open, stamp }) {
@@ -319,7 +327,7 @@
 
   function questions(asked, act, close) {
     const node = asked.node && name(asked.node);
-    const run = (done, path) => () => { close(); act(done, () => work(path)); };
+    const run = (done, path) => () => { close(); act(done, (tell) => work(path, tell)); };
     switch (asked.kind) {
       case "drain": return [`Move all leaders off ${node}?`, "It goes on to replicate. It leads nothing until you rebalance, or start it again.",
         [["Drain", "main", run(`${node} leads nothing now.`, `/api/v1/drain?node=${asked.node}`)]]];
@@ -331,7 +339,7 @@
         [["Write it", "main", run("The row is written.", `/api/v1/conflicts/restore?id=${asked.entry.id}`)]]];
       case "verify": return ["Compare the files of all nodes?", "It reads every row on every node, while writes go on.",
         [["Compare", "main", () => { close(); act((found) => found.report.equal ? `All files have the same ${count(found.report.rows)} rows.` : "The files differ: see marmot verify.",
-          () => work("/api/v1/verify")); }]]];
+          (tell) => work("/api/v1/verify", tell)); }]]];
       default: return [`Who shall lead ${asked.log.name}?`, "It stays there until that node fails, or until you rebalance.",
         asked.nodes.map((to) => [name(to), to === asked.log.leader ? "" : "main", () => { close(); asked.move(asked.log, to); }, to === asked.log.leader])];
     }
@@ -349,16 +357,23 @@
   // --- logging in ----------------------------------------------------------------------------------
 
   function Login({ done }) {
-    const [wrong, setWrong] = useState(false);
+    const [wrong, setWrong] = useState("");
     const submit = async (event) => {
       event.preventDefault();
-      const answer = await fetch("/login", { method: "POST", body: event.target.elements.key.value });
-      setWrong(!answer.ok);
-      if (answer.ok) done();
+      const { user, key } = event.target.elements;
+      const both = String.fromCharCode(...new TextEncoder().encode(`${user.value.trim()}:${key.value}`));
+      try {
+        await ask("POST", "/login", { Authorization: "Basic " + btoa(both) });
+        done();
+      } catch (problem) {
+        const refused = user.value ? "Name or password is wrong." : "That is not this node's key.";
+        setWrong(problem.status === 401 ? refused : problem.message);
+      }
     };
     return h("main", { class: "card login" }, h("h1", {}, "Marmot"), h("form", { onSubmit: submit },
-      h("label", {}, "The node's AUTH_KEY", h("input", { name: "key", type: "password", autocomplete: "current-password", required: true, autofocus: true })),
-      wrong && h("p", { class: "bad", role: "alert" }, "That is not this node's key."),
+      h("label", {}, "User", h("input", { name: "user", autocomplete: "username", autofocus: true })),
+      h("label", {}, "Password, or without a user the node's AUTH_KEY", h("input", { name: "key", type: "password", autocomplete: "current-password", required: true })),
+      wrong && h("p", { class: "bad", role: "alert" }, wrong),
       h("button", { class: "main" }, "Log in")));
   }
 
@@ -372,6 +387,7 @@
     const [stamp, setStamp] = useState(0);
     const [asked, setAsked] = useState(null);
     const [notice, setNotice] = useState("");
+    const [running, setRunning] = useState(null);
     const history = useRef(new History());
 
     useEffect(() => {
@@ -386,6 +402,7 @@
       };
       const listen = async () => {
         try {
+          session = await ask("GET", "/api/v1/session");
           setStatus(await ask("GET", "/api/v1/status"));
         } catch (problem) {
           if (problem.status === 401) {
@@ -424,11 +441,12 @@
     const act = async (done, what) => {
       setNotice("Working …");
       try {
-        const found = await what();
+        const found = await what(setRunning);
         setNotice(typeof done === "function" ? done(found) : done);
       } catch (problem) {
         setNotice(problem.message);
       }
+      setRunning(null);
       setStamp((before) => before + 1);
     };
 
@@ -438,19 +456,25 @@
     return h("main", {},
       h("div", { class: "top" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Marmot"),
         h("span", { class: "cluster" }, status.cluster.replace(/ \(.*/, ""), ` · asked ${name(status.node)} · version ${status.version}`),
-        h("nav", {}, h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Compare files"),
-          h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"))),
+        h("nav", {}, may("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Compare files"),
+          may("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
+          session.csrfToken && h("button", { id: "logout", onClick: () => act("", () => ask("POST", "/logout").then(() => setStranger(true))) },
+            `Log out ${session.user}`))),
       h(Verdict, { status, live }),
       h("section", { "aria-label": "Nodes" }, h("div", { class: "nodes" },
         status.members.map((member) => h(Node, { key: member.node, member, status, history: past, open: setAsked })))),
       h("section", { class: "charts", "aria-label": "Charts" },
+        h(Chart, { title: "Delay of changes, median", history: past, field: "median", unit: " ms", stamp }),
         h(Chart, { title: "Delay of changes, 99 %", history: past, field: "late", unit: " ms", stamp }),
         h(Chart, { title: "Rows applied a second", history: past, field: "applied", unit: "", stamp })),
       h(Logs, { status, act, open: setAsked }),
-      h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
+      may("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
       h(Events, { events }),
       asked && h(Question, { asked, act, close: () => setAsked(null), key: JSON.stringify(asked) }),
-      h("div", { role: "alert", class: notice ? "notice" : "hidden" }, notice));
+      running && h("div", { class: "notice running" }, h("label", {}, `The node ${running.step} `,
+          h("progress", running.total ? { value: running.done, max: running.total } : {})),
+        h("button", { onClick: () => ask("POST", "/api/v1/jobs/cancel?id=" + running.id).catch((problem) => setNotice(problem.message)) }, "Cancel")),
+      h("div", { role: "alert", class: notice && !running ? "notice" : "hidden" }, notice));
   }
 
   render(h(App), document.getElementById("app"));

@@ -3,6 +3,7 @@ package dev.marmot.node;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
 import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
@@ -12,9 +13,6 @@ import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
-import dev.marmot.node.peer.MembershipCalls;
-import dev.marmot.node.peer.PeerCalls;
-import dev.marmot.node.peer.PeerCalls.Standing;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.replication.Donation;
@@ -46,8 +44,8 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.RemovedException;
-import dev.marmot.raft.Retention;
 import dev.marmot.raft.ratis.RatisNode;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.SchemaView;
@@ -57,12 +55,11 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -81,6 +78,7 @@ final class Assembly {
   private final NodeConfig config;
   private final NodeId self;
   private final Parts parts;
+  private final LongWork work = new LongWork();
   private final Consumer<Throwable> failed;
 
   /**
@@ -111,7 +109,7 @@ final class Assembly {
     replicator.onOlderCopy(failed::accept);
     SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
     FirstStart first = new FirstStart(prepared.content(), () -> store.state().position(), failed);
-    Late late = new Late();
+    LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store);
     handlers.putAll(donor.handlers());
@@ -154,10 +152,11 @@ final class Assembly {
             });
     admission.ifPresent(Admission::start);
     health.start();
+    config.otlp().ifPresent(url -> meters.push(url, control::metrics));
     return control;
   }
 
-  private Meters meters(Replicator replicator, Late late) {
+  private Meters meters(Replicator replicator, LateParts late) {
     Meters meters = parts.add(new Meters(self.value(), config.database()));
     replicator.timings(meters);
     var unused = late.peers().thenAccept(peers -> meters.clocks(peers::clockAheadMillis));
@@ -186,7 +185,9 @@ final class Assembly {
 
   private RegularVerify verify(RaftNode raft, Replicator replicator, VerifyReadings readings) {
     Verifier verifier =
-        parts.add(new Verifier(raft, self, replicator, new Barrier(raft, self, replicator)));
+        parts.add(
+            new Verifier(
+                raft, self, replicator, new Barrier(raft, self, replicator), readings, work));
     return parts.add(
         new RegularVerify(
             self.value(),
@@ -211,7 +212,11 @@ final class Assembly {
     }
     SchemaView schema = node.store().schema();
     return () ->
-        Stream.of(schemas.warnings(), verify.warnings(), schema.warnings())
+        Stream.of(
+                schemas.warnings(),
+                verify.warnings(),
+                schema.warnings(),
+                config.warnings(Instant.now()))
             .flatMap(List::stream)
             .toList();
   }
@@ -246,9 +251,11 @@ final class Assembly {
                 self.toString(),
                 Version.current(),
                 () -> node.replicator().donate(Donation.Purpose.BACKUP),
-                Clock.systemUTC())),
+                Clock.systemUTC(),
+                work)),
         reset,
-        meters);
+        meters,
+        work);
   }
 
   /**
@@ -317,6 +324,8 @@ final class Assembly {
 
   private RaftOptions raft(
       NodeDirectory directory, Prepared prepared, Map<String, PeerHandler> handlers) {
+    Predicate<NodeId> removed =
+        node -> prepared.store().state().minEpochOf(node.value()) == ReplicaState.REMOVED;
     RaftOptions options =
         new RaftOptions(
                 prepared.identity().getCluster(),
@@ -327,56 +336,13 @@ final class Assembly {
                 directory.raftLogs(),
                 prepared.identity().getShards(),
                 handlers)
-            .withRetention(new Retention(config.raft().maxLogEntries(), Retention.DEFAULT.bytes()));
+            .withRetention(config.retained()::logs)
+            .withTrust(config.security().trust().except(removed));
     return prepared.joining() ? options.joining() : options;
   }
 
   private boolean leadsOrderLog(RaftNode raft) {
     return raft.status().get(0).leader().filter(self::equals).isPresent();
-  }
-
-  /** Parts that other nodes may ask for before they are there. Immutable. */
-  private record Late(
-      CompletableFuture<RaftNode> raft,
-      CompletableFuture<PeerWatch> peers,
-      CompletableFuture<NodeHealth> health,
-      CompletableFuture<NodeControl> control) {
-    Late() {
-      this(
-          new CompletableFuture<>(),
-          new CompletableFuture<>(),
-          new CompletableFuture<>(),
-          new CompletableFuture<>());
-    }
-
-    NodeControl is(NodeControl made) {
-      control.complete(made);
-      return made;
-    }
-
-    /** What this node answers about itself and its place in the cluster. */
-    Map<String, PeerHandler> handlers(
-        NodeIdentity identity, Replicator replicator, SqliteReplicaStore store) {
-      Map<String, PeerHandler> handlers =
-          new HashMap<>(
-              PeerCalls.handlers(
-                  identity, replicator, () -> standing(replicator), this::introduced));
-      handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state));
-      return handlers;
-    }
-
-    private void introduced(NodeIdentity other) {
-      var unused = peers.thenAccept(watch -> watch.introduced(other));
-    }
-
-    private Standing standing(Replicator replicator) {
-      boolean there = health.isDone();
-      return new Standing(
-          replicator.state().position(),
-          there ? raft.join().name() : "",
-          there && health.join().everReady(),
-          control.isDone() ? Optional.of(control.join().summary()) : Optional.empty());
-    }
   }
 
   /** That this node does not belong is fatal while it starts, a warning later. */

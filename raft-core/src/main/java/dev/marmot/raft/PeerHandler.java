@@ -7,4 +7,25 @@ import java.util.concurrent.CompletionStage;
 @FunctionalInterface
 public interface PeerHandler {
   CompletionStage<ByteString> handle(ByteString request);
+
+  /** Who is answered. */
+  default Audience audience() {
+    return Audience.MEMBERS;
+  }
+
+  /** The same for another audience. */
+  default PeerHandler to(Audience others) {
+    PeerHandler handler = this;
+    return new PeerHandler() {
+      @Override
+      public CompletionStage<ByteString> handle(ByteString request) {
+        return handler.handle(request);
+      }
+
+      @Override
+      public Audience audience() {
+        return others;
+      }
+    };
+  }
 }

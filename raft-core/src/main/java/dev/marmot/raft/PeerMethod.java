@@ -17,7 +17,11 @@ import java.util.function.Function;
  * @param name on the wire
  */
 public record PeerMethod<Q extends MessageLite, R extends MessageLite>(
-    String name, Parser<Q> requests, Parser<R> replies) {
+    String name, Parser<Q> requests, Parser<R> replies, Audience audience) {
+  /** One for members only. */
+  public PeerMethod(String name, Parser<Q> requests, Parser<R> replies) {
+    this(name, requests, replies, Audience.MEMBERS);
+  }
 
   /** The node that is called, however it is reached. */
   @FunctionalInterface
@@ -57,15 +61,15 @@ public record PeerMethod<Q extends MessageLite, R extends MessageLite>(
 
   /** How a node answers it: an entry for its {@link RaftOptions#handlers}. */
   public Map.Entry<String, PeerHandler> by(Function<Q, ? extends CompletionStage<R>> handler) {
-    return Map.entry(
-        name,
+    PeerHandler typed =
         bytes -> {
           try {
             return handler.apply(requests.parseFrom(bytes)).thenApply(MessageLite::toByteString);
           } catch (InvalidProtocolBufferException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
           }
-        });
+        };
+    return Map.entry(name, typed.to(audience));
   }
 
   /** The same for an answer that nobody has to wait for. */

@@ -3,6 +3,7 @@ package dev.marmot.raft;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /**
  * How a node takes part in its raft logs. Immutable.
@@ -16,9 +17,10 @@ import java.util.Map;
  * @param shards number of data shards when the cluster begins; afterwards the number on disk counts
  * @param handlers calls that this node answers, by method name; the names that the implementation
  *     takes itself are refused
- * @param retention what a log keeps for members that lag
+ * @param retention what a log keeps for members that lag; it may change while the node runs
  * @param join whether a directory without logs waits to be added to a running cluster ({@link
  *     RaftNode#add}); the members are then only whom to call. A directory that was in use goes on
+ * @param trust how nodes recognise each other
  */
 public record RaftOptions(
     String cluster,
@@ -29,8 +31,9 @@ public record RaftOptions(
     Path directory,
     int shards,
     Map<String, PeerHandler> handlers,
-    Retention retention,
-    boolean join) {
+    Supplier<Retention> retention,
+    boolean join,
+    Trust trust) {
   public RaftOptions {
     members = List.copyOf(members);
     handlers = Map.copyOf(handlers);
@@ -54,19 +57,34 @@ public record RaftOptions(
         directory,
         shards,
         handlers,
-        Retention.DEFAULT,
-        false);
+        () -> Retention.DEFAULT,
+        false,
+        Trust.NONE);
   }
 
   /** The same with other limits on what logs keep. */
-  public RaftOptions withRetention(Retention other) {
+  public RaftOptions withRetention(Supplier<Retention> other) {
     return new RaftOptions(
-        cluster, self, members, bindHost, bindPort, directory, shards, handlers, other, join);
+        cluster, self, members, bindHost, bindPort, directory, shards, handlers, other, join,
+        trust);
   }
 
   /** The same, waiting to be added to a running cluster. */
   public RaftOptions joining() {
     return new RaftOptions(
-        cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, true);
+        cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, true,
+        trust);
+  }
+
+  /** The same with another way to recognise nodes. */
+  public RaftOptions withTrust(Trust other) {
+    return new RaftOptions(
+        cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, join,
+        other);
+  }
+
+  /** Who this node is to the others. */
+  public PeerIdentity identity() {
+    return new PeerIdentity(cluster, self, trust);
   }
 }

@@ -24,7 +24,7 @@ public final class Bench {
 
   public BenchReport run() throws IOException, InterruptedException {
     LocalFolder folder = LocalFolder.create(options.directory(), "bench.db");
-    LocalCluster cluster = new LocalCluster(folder, progress);
+    LocalCluster cluster = new LocalCluster(folder, progress, options.tls());
     AtEnd end = new AtEnd(() -> end(cluster, folder));
     try {
       return BenchReport.of(options, measure(new Rig(cluster, folder, options)));

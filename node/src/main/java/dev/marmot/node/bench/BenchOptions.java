@@ -12,6 +12,7 @@ import java.util.Set;
  * @param rowBytes of text in each row
  * @param seconds that each measurement of the delay lasts
  * @param rows in each load
+ * @param tls whether the nodes speak TLS to each other
  * @param program how to start a {@code marmot} process, without its arguments
  */
 public record BenchOptions(
@@ -22,6 +23,7 @@ public record BenchOptions(
     int rowBytes,
     int seconds,
     int rows,
+    boolean tls,
     List<String> program) {
   public BenchOptions {
     scenarios = Set.copyOf(scenarios);

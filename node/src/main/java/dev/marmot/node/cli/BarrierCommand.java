@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
         "Returns when everything committed anywhere before the call is visible in this node's file"
             + " and this node's own commits are on the others. Exit code 3: not in time.",
     mixinStandardHelpOptions = true)
-final class BarrierCommand extends PaneCommand {
+final class BarrierCommand extends ReplyCommand {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
@@ -25,9 +25,9 @@ final class BarrierCommand extends PaneCommand {
   @Override
   ExitCode run() {
     BarrierReply reply = node().barrier(Numbers.duration("timeout", timeout));
-    out()
-        .println(
-            "passed at position %d in %d ms".formatted(reply.getPosition(), reply.getTookMillis()));
+    tell(
+        reply,
+        "passed at position %d in %d ms".formatted(reply.getPosition(), reply.getTookMillis()));
     return ExitCode.OK;
   }
 }

@@ -30,7 +30,7 @@ final class BenchCommand implements Callable<Integer> {
   private static final int MOST_NODES = 5;
   private static final int MOST_SHARDS = 64;
   private static final Pattern SWEEP =
-      Pattern.compile("(nodes|shards|row-bytes|rows)=([0-9]{1,8}(?:,[0-9]{1,8})*)");
+      Pattern.compile("(nodes|shards|row-bytes|rows|tls)=([0-9]{1,8}(?:,[0-9]{1,8})*)");
 
   private final Environment environment;
 
@@ -79,7 +79,7 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "OPTION=N,N,...",
       description =
           "Measure a cluster for each of these values of nodes, shards, row-bytes or rows, as in"
-              + " shards=1,4,16.")
+              + " shards=1,4,16; tls=0,1 measures without and with TLS.")
   private @Nullable String sweep;
 
   @Option(
@@ -98,6 +98,9 @@ final class BenchCommand implements Callable<Integer> {
           "Show the figures of an earlier run with --json beside the new ones. Given twice, it"
               + " compares the two files and measures nothing.")
   private List<Path> earlier = new ArrayList<>();
+
+  @Option(names = "--tls", description = "With certificates and mutual TLS between the nodes.")
+  private boolean tls;
 
   BenchCommand(Environment environment) {
     this.environment = environment;
@@ -161,6 +164,7 @@ final class BenchCommand implements Callable<Integer> {
       case "nodes" -> nodes = value;
       case "shards" -> shards = value;
       case "row-bytes" -> rowBytes = value;
+      case "tls" -> tls = value != 0;
       default -> rows = value;
     }
   }
@@ -174,6 +178,7 @@ final class BenchCommand implements Callable<Integer> {
         rowBytes,
         seconds,
         rows,
+        tls,
         ThisProgram.command());
   }
 

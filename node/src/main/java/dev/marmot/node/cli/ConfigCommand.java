@@ -1,14 +1,20 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.Settings.Setting;
+import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code marmot config}. Confined to the main thread. */
@@ -16,24 +22,10 @@ final class ConfigCommand {
   private ConfigCommand() {}
 
   static CommandLine line(Environment environment) {
-    CommandLine line = new CommandLine(new Group());
+    CommandLine line = CommandGroup.of("Looks at what marmot run would be told.");
     line.addSubcommand("check", new Check(environment));
     line.addSubcommand("show", new Show(environment));
     return line;
-  }
-
-  @Command(
-      description = "Looks at what marmot run would be told.",
-      synopsisSubcommandLabel = "COMMAND",
-      mixinStandardHelpOptions = true)
-  private static final class Group implements Runnable {
-    @CommandLine.Spec
-    private CommandLine.Model.CommandSpec spec = CommandLine.Model.CommandSpec.create();
-
-    @Override
-    public void run() {
-      throw new CommandLine.ParameterException(spec.commandLine(), "a command is missing");
-    }
   }
 
   /** What both read. */
@@ -71,7 +63,9 @@ final class ConfigCommand {
 
     @Override
     public Integer call() {
-      var unused = NodeConfigLoader.load(settings().values(), environment.variables());
+      NodeConfig config = NodeConfigLoader.load(settings().values(), environment.variables());
+      Stream.concat(config.notes().stream(), config.warnings(Instant.now()).stream())
+          .forEach(note -> environment.err().println("warning: " + note));
       environment.out().println("the configuration can be used");
       return ExitCode.OK.number();
     }
@@ -82,22 +76,33 @@ final class ConfigCommand {
       description = "Shows each option that is set, and where. Secrets are not shown.",
       mixinStandardHelpOptions = true)
   private static final class Show extends OfFile {
+    @Option(names = "--json", description = "For scripts: one JSON object.")
+    private boolean json;
+
     Show(Environment environment) {
       super(environment);
     }
 
     @Override
     public Integer call() {
+      Map<String, Setting> all = new LinkedHashMap<>(new TreeMap<>(settings().all()));
+      all.put("auth-key", secret("AUTH_KEY"));
+      all.put("cluster-secret", secret(NodeConfigLoader.CLUSTER_SECRET));
       TextTable table = new TextTable().row("OPTION", "VALUE", "FROM");
-      for (Map.Entry<String, Setting> option : new TreeMap<>(settings().all()).entrySet()) {
-        table.row(option.getKey(), option.getValue().value(), option.getValue().source());
-      }
-      table.row("auth-key", environment.authKey(), "AUTH_KEY");
+      JsonObject object = new JsonObject();
+      all.forEach(
+          (name, set) -> {
+            table.row(name, set.value(), set.source());
+            object.put(name, JsonObject.of("value", set.value(), "from", set.source()));
+          });
       StringBuilder text = new StringBuilder();
       table.appendTo(text);
-      environment.out().print(text);
-      environment.out().flush();
+      environment.out().println(json ? object.encodePrettily() : text.toString().stripTrailing());
       return ExitCode.OK.number();
+    }
+
+    private Setting secret(String variable) {
+      return new Setting(environment.variable(variable).isPresent() ? "set" : "not set", variable);
     }
   }
 }

@@ -6,6 +6,7 @@ import dev.marmot.node.control.ProtoJson;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -16,7 +17,8 @@ import picocli.CommandLine.Option;
     description =
         "Lists row images that lost against a concurrent write, as this node learnt of them. Every"
             + " node tells the same position, reason, nodes and image, within seconds; ids, times"
-            + " and their order are its own. Exit code 0 also when there is none.",
+            + " and their order are its own. It shows the application's data."
+            + " Exit code 0 also when there is none.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class ConflictsCommand extends PaneCommand {
@@ -41,6 +43,15 @@ final class ConflictsCommand extends PaneCommand {
       description = "At most the newest N; 0: all that are kept; default ${DEFAULT-VALUE}.")
   private long limit;
 
+  @Option(names = "--table", paramLabel = "NAME", description = "Only of this table.")
+  private String onlyTable = "";
+
+  @Option(names = "--reason", paramLabel = "REASON", description = "Only with this reason.")
+  private String reason = "";
+
+  @Option(names = "--origin", paramLabel = "N", description = "Only what this node lost.")
+  private int origin;
+
   ConflictsCommand(Environment environment) {
     super(environment);
   }
@@ -50,7 +61,7 @@ final class ConflictsCommand extends PaneCommand {
     if (limit < 0) {
       throw new ControlException(Kind.INVALID, "limit: must not be negative (got " + limit + ")");
     }
-    long last = limit == 0 ? 0 : Math.max(0, page(0, 1).getNewestId() - limit);
+    long last = limit == 0 ? 0 : beforeNewest();
     boolean header = !json;
     while (true) {
       List<ConflictEntry> page = page(last, PAGE).getConflictsList();
@@ -69,9 +80,29 @@ final class ConflictsCommand extends PaneCommand {
     }
   }
 
+  /** The id after which the newest entries begin; with a filter they have to be counted. */
+  private long beforeNewest() {
+    if (onlyTable.isEmpty() && reason.isEmpty() && origin == 0) {
+      return Math.max(0, page(0, 1).getNewestId() - limit);
+    }
+    List<Long> ids = new ArrayList<>(List.of(0L));
+    List<ConflictEntry> page;
+    do {
+      page = page(ids.get(ids.size() - 1), PAGE).getConflictsList();
+      page.forEach(entry -> ids.add(entry.getId()));
+    } while (!page.isEmpty());
+    return ids.get((int) Math.max(0, ids.size() - 1 - limit));
+  }
+
   private ConflictsReply page(long after, int limit) {
     ConflictsRequest request =
-        ConflictsRequest.newBuilder().setAfter(after).setLimit(limit).build();
+        ConflictsRequest.newBuilder()
+            .setAfter(after)
+            .setTable(onlyTable)
+            .setReason(reason)
+            .setOrigin(origin)
+            .setLimit(limit)
+            .build();
     return node().ask(stub -> stub.conflicts(request));
   }
 
@@ -99,7 +130,7 @@ final class ConflictsCommand extends PaneCommand {
     }
     StringBuilder text = new StringBuilder();
     table.appendTo(text);
-    out().print(text);
+    out().print(fit(text));
     out().flush();
   }
 }

@@ -29,6 +29,9 @@ final class DemoCommand implements Callable<Integer> {
       description = "End by itself; exit code 0 only if the files were compared equal.")
   private boolean once;
 
+  @Option(names = "--tls", description = "With certificates and mutual TLS between the nodes.")
+  private boolean tls;
+
   DemoCommand(Environment environment) {
     this.environment = environment;
   }
@@ -37,7 +40,7 @@ final class DemoCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     String launcher = environment.variables().getOrDefault("MARMOT_LAUNCHER", "scripts/marmot");
     DemoOptions options =
-        new DemoOptions(Optional.ofNullable(directory), once, ThisProgram.command(), launcher);
+        new DemoOptions(Optional.ofNullable(directory), once, tls, ThisProgram.command(), launcher);
     boolean equal = new Demo(options, environment.out()).run();
     return (equal ? ExitCode.OK : ExitCode.FAILED).number();
   }

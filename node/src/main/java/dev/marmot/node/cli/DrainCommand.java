@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -10,7 +11,7 @@ import picocli.CommandLine.Option;
         "Moves all leaders off a node, before maintenance, and keeps them off until it starts again"
             + " or `marmot rebalance`.",
     mixinStandardHelpOptions = true)
-final class DrainCommand extends PaneCommand {
+final class DrainCommand extends ReplyCommand {
   @Option(
       names = "--node",
       paramLabel = "N",
@@ -26,7 +27,8 @@ final class DrainCommand extends PaneCommand {
   ExitCode run() {
     int which = node.isEmpty() ? 0 : Numbers.node("node", node);
     DrainRequest request = DrainRequest.newBuilder().setNode(which).build();
-    out().println("n" + node().change(stub -> stub.drain(request)).getNode() + " leads nothing");
+    DrainReply reply = node().change(stub -> stub.drain(request));
+    tell(reply, "n" + reply.getNode() + " leads nothing");
     return ExitCode.OK;
   }
 }

@@ -2,9 +2,15 @@ package dev.marmot.node.cli;
 
 import dev.marmot.node.NodeLauncher;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.control.ClientTls;
+import dev.marmot.node.trust.Authorities;
+import dev.marmot.node.trust.KeyedCertificate;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** What the commands see of the world. Immutable. */
@@ -16,5 +22,40 @@ record Environment(
     Consumer<Path> cleanup) {
   AuthKey authKey() {
     return AuthKey.of(variables.getOrDefault("AUTH_KEY", ""));
+  }
+
+  /** What a command sends to a pane to say who it is. */
+  AuthKey authorization() {
+    return variable("MARMOT_USER")
+        .map(user -> user + ":" + variable("MARMOT_PASSWORD").orElse(""))
+        .map(both -> Base64.getEncoder().encodeToString(both.getBytes(StandardCharsets.UTF_8)))
+        .map(both -> AuthKey.of("Basic " + both))
+        .orElseGet(this::authKey);
+  }
+
+  /** Throws {@link IllegalArgumentException} when a file cannot be used. */
+  ClientTls clientTls() {
+    return new ClientTls(
+        variable("MARMOT_PANE_CA").map(file -> Authorities.watch(Path.of(file)).get()),
+        variable("MARMOT_CLIENT_CERT")
+            .map(file -> KeyedCertificate.watch(Path.of(file), clientKey()).get()));
+  }
+
+  private Path clientKey() {
+    return Path.of(
+        variable("MARMOT_CLIENT_KEY")
+            .orElseThrow(
+                () -> new IllegalArgumentException("MARMOT_CLIENT_CERT needs MARMOT_CLIENT_KEY")));
+  }
+
+  /** Where a person reads; empty for files and pipes. The launcher says it. */
+  Optional<Terminal> terminal() {
+    return variable("MARMOT_COLUMNS")
+        .filter(width -> width.matches("[1-9][0-9]{1,3}"))
+        .map(width -> new Terminal(Integer.parseInt(width)));
+  }
+
+  Optional<String> variable(String name) {
+    return Optional.ofNullable(variables.get(name)).filter(value -> !value.isEmpty());
   }
 }

@@ -40,7 +40,8 @@ final class Hangup {
   private static void run(Runnable reload) {
     try {
       reload.run();
-      log.atInfo().log("configuration read again: the log level counts from now on");
+      log.atInfo().log(
+          "configuration read again: log-level, max-log-entries and max-conflicts count");
     } catch (RuntimeException e) {
       log.atWarn().addKeyValue("reason", e.getMessage()).log("configuration not read again");
     }

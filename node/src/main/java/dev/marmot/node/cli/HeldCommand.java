@@ -26,6 +26,9 @@ final class HeldCommand extends PaneCommand {
       description = "For scripts: all of them, one JSON object a line, as in GET /api/v1/held.")
   private boolean json;
 
+  @Option(names = "--table", paramLabel = "NAME", description = "Only of this table.")
+  private String onlyTable = "";
+
   HeldCommand(Environment environment) {
     super(environment);
   }
@@ -35,13 +38,14 @@ final class HeldCommand extends PaneCommand {
     if (json) {
       printAll();
     } else {
-      out().println(table(page(0, SHOWN)));
+      out().println(fit(table(page(0, SHOWN))));
     }
     return ExitCode.OK;
   }
 
   private HeldReply page(long after, int limit) {
-    HeldRequest request = HeldRequest.newBuilder().setAfter(after).setLimit(limit).build();
+    HeldRequest request =
+        HeldRequest.newBuilder().setAfter(after).setTable(onlyTable).setLimit(limit).build();
     return node().ask(stub -> stub.held(request));
   }
 
@@ -55,7 +59,7 @@ final class HeldCommand extends PaneCommand {
     }
   }
 
-  private static String table(HeldReply held) {
+  private String table(HeldReply held) {
     StringBuilder text = new StringBuilder();
     if (held.getRowsCount() == 0) {
       text.append("no rows are held\n");
@@ -83,7 +87,7 @@ final class HeldCommand extends PaneCommand {
     table.appendTo(text);
   }
 
-  private static void heldRows(HeldReply held, StringBuilder text) {
+  private void heldRows(HeldReply held, StringBuilder text) {
     TextTable table = new TextTable().row("SINCE", "TABLE", "KEY", "FROM", "REASON", "VALUES");
     for (HeldEntry row : held.getRowsList()) {
       table.row(
@@ -95,10 +99,12 @@ final class HeldCommand extends PaneCommand {
           RowText.of(row.getValuesList()));
     }
     table.appendTo(text);
-    if (held.getTotal() > held.getRowsCount()) {
+    if (onlyTable.isEmpty() && held.getTotal() > held.getRowsCount()) {
       text.append("and ")
           .append(held.getTotal() - held.getRowsCount())
           .append(" more; --json lists all\n");
+    } else if (held.getRowsCount() == SHOWN) {
+      text.append("--json lists all\n");
     }
   }
 }

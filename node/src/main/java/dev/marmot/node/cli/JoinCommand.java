@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
         "Tells a node that waits (run --follow) which cluster to join. It remembers that; `marmot"
             + " status` says when it has joined.",
     mixinStandardHelpOptions = true)
-final class JoinCommand extends PaneCommand {
+final class JoinCommand extends ReplyCommand {
   private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(40);
 
   @Option(
@@ -30,7 +30,7 @@ final class JoinCommand extends PaneCommand {
   ExitCode run() {
     JoinClusterRequest request = JoinClusterRequest.newBuilder().setTo(to).build();
     JoinClusterReply reply = node().change(ANSWERED_WITHIN, stub -> stub.join(request));
-    out().println("n" + reply.getNode() + " joins cluster " + reply.getCluster());
+    tell(reply, "n" + reply.getNode() + " joins cluster " + reply.getCluster());
     return ExitCode.OK;
   }
 }

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.proto.v1.SetLogLevelReply;
 import dev.marmot.proto.v1.SetLogLevelRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -8,7 +9,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "Has a node log more or less from now on, until it ends.",
     mixinStandardHelpOptions = true)
-final class LogLevelCommand extends PaneCommand {
+final class LogLevelCommand extends ReplyCommand {
   @Parameters(paramLabel = "LEVEL", description = "error, warn, info or debug.")
   private String level = "";
 
@@ -19,7 +20,8 @@ final class LogLevelCommand extends PaneCommand {
   @Override
   ExitCode run() {
     SetLogLevelRequest request = SetLogLevelRequest.newBuilder().setLevel(level).build();
-    out().println("logs at " + node().change(stub -> stub.setLogLevel(request)).getLevel());
+    SetLogLevelReply reply = node().change(stub -> stub.setLogLevel(request));
+    tell(reply, "logs at " + reply.getLevel());
     return ExitCode.OK;
   }
 }

@@ -1,7 +1,6 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.events.EventLog;
-import java.util.Locale;
 import java.util.Map;
 
 /** How a node logs. Stateless. */
@@ -11,11 +10,16 @@ final class LogSetup {
 
   private LogSetup() {}
 
-  /** Before the first logger exists; the options were checked. */
+  /** Before the first logger exists; the options are not checked yet. */
   static void beforeFirstLine(Map<String, String> options) {
-    System.setProperty(FORMAT, options.getOrDefault("log-format", "text").toUpperCase(Locale.ROOT));
-    if (options.containsKey("log-level") && System.getProperty(Main.LOG_LEVEL) == null) {
-      System.setProperty(Main.LOG_LEVEL, options.get("log-level").toUpperCase(Locale.ROOT));
+    System.setProperty(
+        FORMAT, "json".equalsIgnoreCase(options.get("log-format")) ? "JSON" : "TEXT");
+  }
+
+  /** The options can be used. {@code --verbose} counts more than they do. */
+  static void checked(Map<String, String> options) {
+    if (System.getProperty(Main.LOG_LEVEL) == null) {
+      again(options);
     }
   }
 

@@ -7,7 +7,6 @@ import java.nio.charset.Charset;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.bridge.SLF4JBridgeHandler;
-import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
@@ -27,6 +26,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
     versionProvider = Main.ManifestVersion.class,
     mixinStandardHelpOptions = true,
     sortOptions = false,
+    footer = {
+      "%nCommands that ask a node say who they are by AUTH_KEY, by MARMOT_USER and MARMOT_PASSWORD,"
+          + " or by MARMOT_CLIENT_CERT and MARMOT_CLIENT_KEY in the environment. MARMOT_PANE_CA"
+          + " names the authority of a pane with TLS."
+    },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:done",
@@ -86,7 +90,7 @@ public final class Main implements Runnable {
   }
 
   static int run(Environment environment, String... args) {
-    Set<String> flags = RunCommand.flags(RunCommand.spec(environment));
+    Set<String> flags = RunSpec.flags(RunCommand.spec(environment));
     return new Main().commandLine(environment).execute(Arguments.normalize(flags, args));
   }
 
@@ -115,9 +119,12 @@ public final class Main implements Runnable {
     line.addSubcommand("snapshot", SnapshotCommand.line(environment));
     line.addSubcommand("doctor", new DoctorCommand(environment));
     line.addSubcommand("config", ConfigCommand.line(environment));
+    line.addSubcommand("certs", CertsCommand.line());
+    line.addSubcommand("user", UserCommand.line(environment));
+    line.addSubcommand("work", new WorkCommand(environment));
     line.addSubcommand("log-level", new LogLevelCommand(environment));
     line.addSubcommand("support-bundle", new SupportBundleCommand(environment));
-    line.addSubcommand("completion", new AutoComplete.GenerateCompletion());
+    line.addSubcommand("completion", new CompletionCommand());
     line.addSubcommand("sql", new SqlCommand(environment));
     line.addSubcommand("cleanup", new CleanupCommand(environment));
     line.addSubcommand("demo", new DemoCommand(environment));

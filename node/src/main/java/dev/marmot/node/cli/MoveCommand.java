@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
         "Hands leadership of shards to a node. It stays there until that node fails, or `marmot"
             + " rebalance`.",
     mixinStandardHelpOptions = true)
-final class MoveCommand extends PaneCommand {
+final class MoveCommand extends ReplyCommand {
   @Option(
       names = "--shard",
       paramLabel = "S",
@@ -40,7 +40,7 @@ final class MoveCommand extends PaneCommand {
         reply.getShardsList().stream()
             .map(shard -> shard == 0 ? "the order log" : "shard " + shard)
             .collect(Collectors.joining(", "));
-    out().println("n" + reply.getTo() + " leads " + names);
+    tell(reply, "n" + reply.getTo() + " leads " + names);
     return ExitCode.OK;
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -22,13 +23,16 @@ final class PaneOptions {
       description =
           "The node's control pane; default "
               + DEFAULT
-              + ". May also be given before the command. AUTH_KEY is taken from the environment.")
+              + ". With https:// before it: in TLS. May also be given before the command.")
   private @Nullable String pane;
 
   PaneClient open(Environment environment) {
     String address = address();
     try {
-      return PaneClient.open(Address.parse(address), environment.authKey());
+      return PaneClient.open(
+          Address.parse(address.replaceFirst("^https?://(.*?)/?$", "$1")),
+          environment.authorization(),
+          address.startsWith("https://") ? Optional.of(environment.clientTls()) : Optional.empty());
     } catch (IllegalArgumentException e) {
       throw new ControlException(
           Kind.INVALID, "pane: " + e.getMessage() + " (got " + address + ")", e);

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.proto.v1.RebalanceReply;
 import dev.marmot.proto.v1.RebalanceRequest;
 import picocli.CommandLine.Command;
 
@@ -9,15 +10,16 @@ import picocli.CommandLine.Command;
         "Spreads leaders evenly over the nodes again; moves by hand and drained nodes count no"
             + " more.",
     mixinStandardHelpOptions = true)
-final class RebalanceCommand extends PaneCommand {
+final class RebalanceCommand extends ReplyCommand {
   RebalanceCommand(Environment environment) {
     super(environment);
   }
 
   @Override
   ExitCode run() {
-    var unused = node().change(stub -> stub.rebalance(RebalanceRequest.getDefaultInstance()));
-    out().println("leaders are being spread; see marmot shards");
+    RebalanceReply reply =
+        node().change(stub -> stub.rebalance(RebalanceRequest.getDefaultInstance()));
+    tell(reply, "leaders are being spread; see marmot shards");
     return ExitCode.OK;
   }
 }

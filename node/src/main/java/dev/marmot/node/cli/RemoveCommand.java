@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
         "Takes a node out of the cluster for ever, up or not; its number is never used again. Ask"
             + " another member than that.",
     mixinStandardHelpOptions = true)
-final class RemoveCommand extends PaneCommand {
+final class RemoveCommand extends ReplyCommand {
   @Option(names = "--node", paramLabel = "N", required = true, description = "Which one.")
   private String node = "";
 
@@ -30,9 +30,8 @@ final class RemoveCommand extends PaneCommand {
         RemoveRequest.newBuilder().setNode(Numbers.node("node", node)).setForce(force).build();
     RemoveReply reply = node().change(stub -> stub.remove(request));
     String lost = "; it did not answer before: what it had not sent is only in its file";
-    out()
-        .println(
-            "n" + reply.getNode() + " is no member any more" + (reply.getFlushed() ? "" : lost));
+    tell(
+        reply, "n" + reply.getNode() + " is no member any more" + (reply.getFlushed() ? "" : lost));
     return ExitCode.OK;
   }
 }

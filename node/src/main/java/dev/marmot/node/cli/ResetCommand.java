@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
             + " kept beside it.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
-final class ResetCommand extends PaneCommand {
+final class ResetCommand extends ReplyCommand {
   @ArgGroup(multiplicity = "1")
   private Choice choice = new Choice();
 
@@ -49,18 +49,18 @@ final class ResetCommand extends PaneCommand {
     ResetRequest request =
         ResetRequest.newBuilder().setToFile(choice.toFile).setDryRun(dryRun).build();
     if (dryRun) {
-      out().print(text(node().ask(PaneClient.READS_FILES, stub -> stub.reset(request))));
-      out().flush();
+      ResetReply found = node().ask(PaneClient.READS_FILES, stub -> stub.reset(request));
+      tell(found, text(found).stripTrailing());
       return ExitCode.OK;
     }
-    var unused = node().change(stub -> stub.reset(request));
-    out()
-        .println(
-            "the node ends now; unless something does so by itself, start it again as before: it"
-                + " then "
-                + (choice.toCluster
-                    ? "takes the rows of the cluster"
-                    : "writes the rows of the file over those of the cluster"));
+    ResetReply reply = node().change(stub -> stub.reset(request));
+    tell(
+        reply,
+        "the node ends now; unless something does so by itself, start it again as before: it"
+            + " then "
+            + (choice.toCluster
+                ? "takes the rows of the cluster"
+                : "writes the rows of the file over those of the cluster"));
     return ExitCode.OK;
   }
 

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
     description =
         "Tries again to store the rows that this node holds. Exit code 1: some are still held.",
     mixinStandardHelpOptions = true)
-final class RetryCommand extends PaneCommand {
+final class RetryCommand extends ReplyCommand {
   private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(40);
 
   RetryCommand(Environment environment) {
@@ -21,12 +21,12 @@ final class RetryCommand extends PaneCommand {
   ExitCode run() {
     RetryReply reply =
         node().change(ANSWERED_WITHIN, stub -> stub.retry(RetryRequest.getDefaultInstance()));
-    out()
-        .println(
-            reply.getSettled()
-                + " rows are no longer held, "
-                + reply.getHeld()
-                + (reply.getHeld() == 0 ? " are" : " are; see marmot held"));
+    tell(
+        reply,
+        reply.getSettled()
+            + " rows are no longer held, "
+            + reply.getHeld()
+            + (reply.getHeld() == 0 ? " are" : " are; see marmot held"));
     return reply.getHeld() == 0 ? ExitCode.OK : ExitCode.FAILED;
   }
 }

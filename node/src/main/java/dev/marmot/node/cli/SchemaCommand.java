@@ -52,7 +52,7 @@ final class SchemaCommand extends PaneCommand {
               + " came behind them, and tries again to create what is missing. Exit code 1:"
               + " something still is.",
       mixinStandardHelpOptions = true)
-  private static final class Apply extends PaneCommand {
+  private static final class Apply extends ReplyCommand {
     private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(40);
 
     private Apply(Environment environment) {
@@ -66,15 +66,15 @@ final class SchemaCommand extends PaneCommand {
               .change(
                   ANSWERED_WITHIN,
                   stub -> stub.applySchema(ApplySchemaRequest.getDefaultInstance()));
-      out()
-          .println(
-              "everything is applied up to position %d%s"
-                  .formatted(
-                      reply.getPosition(),
-                      reply.getMissing() == 0
-                          ? ""
-                          : "; %d objects cannot be created here, see marmot schema"
-                              .formatted(reply.getMissing())));
+      tell(
+          reply,
+          "everything is applied up to position %d%s"
+              .formatted(
+                  reply.getPosition(),
+                  reply.getMissing() == 0
+                      ? ""
+                      : "; %d objects cannot be created here, see marmot schema"
+                          .formatted(reply.getMissing())));
       return reply.getMissing() == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
   }

@@ -39,7 +39,7 @@ final class ShardsCommand extends PaneCommand {
   ExitCode run() {
     if (words.isEmpty()) {
       show();
-    } else if (words.size() == 2 && words.get(0).equals("set") && !json) {
+    } else if (words.size() == 2 && words.get(0).equals("set")) {
       set(Numbers.shards(words.get(1)));
     } else {
       throw new ControlException(
@@ -60,6 +60,11 @@ final class ShardsCommand extends PaneCommand {
     SetShardsReply reply = node().change(stub -> stub.setShards(request));
     out()
         .println(
-            reply.getShards() + " shards get new changes, " + reply.getBefore() + " did before");
+            json
+                ? ProtoJson.line(reply)
+                : reply.getShards()
+                    + " shards get new changes, "
+                    + reply.getBefore()
+                    + " did before");
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.sqlite.backup.SnapshotFile;
@@ -82,14 +83,16 @@ final class SnapshotCommand implements Runnable {
     }
 
     @Override
-    ExitCode run() {
+    ExitCode run() throws InterruptedException {
       SaveSnapshotRequest request =
           SaveSnapshotRequest.newBuilder()
               .setFile(Path.of(file).toAbsolutePath().normalize().toString())
               .setReplace(replace)
               .build();
       SaveSnapshotReply reply =
-          node().change(PaneClient.READS_FILES, stub -> stub.saveSnapshot(request));
+          showing(
+              ControlGrpc.getSaveSnapshotMethod(),
+              node -> node.change(PaneClient.READS_FILES, stub -> stub.saveSnapshot(request)));
       out()
           .println(
               json

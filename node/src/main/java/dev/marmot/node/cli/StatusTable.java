@@ -6,6 +6,7 @@ import dev.marmot.proto.v1.SchemaStatus;
 import dev.marmot.proto.v1.StatusReply;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** A node's status for a person. Pure functions. */
 final class StatusTable {
@@ -54,6 +55,7 @@ final class StatusTable {
                 + status.getParkedRows()
                 + " parked")
         .row("  schema", schema(status.getSchema()))
+        .row("  security", status.getPeerSecurity() + certificates(status))
         .row("  up", uptime(Duration.ofSeconds(status.getUptimeSeconds())))
         .appendTo(text);
     members(text, status.getMembersList());
@@ -70,6 +72,12 @@ final class StatusTable {
     return schema.getMode().equals("off")
         ? "changes do not replicate"
         : "%d changes made, %d pending".formatted(schema.getMade(), schema.getPending());
+  }
+
+  private static String certificates(StatusReply status) {
+    return status.getCertificatesList().stream()
+        .map(one -> "; " + one.getOption() + " until " + RowText.time(one.getExpiresMillis()))
+        .collect(Collectors.joining());
   }
 
   private static String uptime(Duration up) {

@@ -4,18 +4,19 @@ import com.google.protobuf.MessageOrBuilder;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.ConfigRequest;
 import dev.marmot.proto.v1.ControlGrpc.ControlBlockingStub;
 import dev.marmot.proto.v1.EventsRequest;
 import dev.marmot.proto.v1.SchemaChangesRequest;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.ThreadsRequest;
+import dev.marmot.sqlite.db.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -29,7 +30,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     description =
         "Writes a ZIP file with what helps others to find a fault: status, raft logs, schema changes,"
-            + " events, threads. It has no rows and no secrets, but names of tables, files and hosts.",
+            + " options, the newest lines of the log, threads. It has no rows and no secrets, but"
+            + " names of tables, files and hosts.",
     mixinStandardHelpOptions = true)
 final class SupportBundleCommand extends PaneCommand {
   private static final int EVENTS = 1_000;
@@ -45,13 +47,14 @@ final class SupportBundleCommand extends PaneCommand {
   ExitCode run() {
     Map<String, Function<ControlBlockingStub, MessageOrBuilder>> parts = new LinkedHashMap<>();
     parts.put("status.json", stub -> stub.status(StatusRequest.getDefaultInstance()));
+    parts.put("config.json", stub -> stub.config(ConfigRequest.getDefaultInstance()));
     parts.put("shards.json", stub -> stub.shards(ShardsRequest.getDefaultInstance()));
     parts.put("schema.json", stub -> stub.schemaChanges(SchemaChangesRequest.getDefaultInstance()));
     parts.put(
         "events.json", stub -> stub.events(EventsRequest.newBuilder().setLimit(EVENTS).build()));
     PaneClient node = node();
     try (ZipOutputStream zip =
-        new ZipOutputStream(Files.newOutputStream(file, StandardOpenOption.CREATE_NEW))) {
+        new ZipOutputStream(Files.newOutputStream(PrivateFiles.create(file)))) {
       for (Map.Entry<String, Function<ControlBlockingStub, MessageOrBuilder>> part :
           parts.entrySet()) {
         add(zip, part.getKey(), () -> ProtoJson.pretty(node.ask(part.getValue())));

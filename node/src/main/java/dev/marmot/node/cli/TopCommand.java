@@ -31,7 +31,7 @@ final class TopCommand extends PaneCommand {
     Map<Integer, Long> before = new HashMap<>();
     while (true) {
       StatusReply status = node().status();
-      out().print((once ? "" : ANEW) + render(status, before));
+      out().print((once ? "" : ANEW) + fit(render(status, before)));
       out().flush();
       if (once || out().checkError()) {
         return ExitCode.OK;

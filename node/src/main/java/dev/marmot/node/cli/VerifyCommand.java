@@ -2,6 +2,7 @@ package dev.marmot.node.cli;
 
 import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DifferingTable;
 import dev.marmot.proto.v1.VerifiedNode;
 import dev.marmot.proto.v1.VerifyReply;
@@ -45,16 +46,19 @@ final class VerifyCommand extends PaneCommand {
   }
 
   @Override
-  ExitCode run() {
+  ExitCode run() throws InterruptedException {
     VerifyRequest request =
         VerifyRequest.newBuilder()
             .setWaitMillis(Numbers.duration("wait", wait).toMillis())
             .setRepair(repair)
             .build();
     VerifyReply reply =
-        repair
-            ? node().change(PaneClient.READS_FILES, stub -> stub.verify(request))
-            : node().ask(PaneClient.READS_FILES, stub -> stub.verify(request));
+        showing(
+            ControlGrpc.getVerifyMethod(),
+            node ->
+                repair
+                    ? node.change(PaneClient.READS_FILES, stub -> stub.verify(request))
+                    : node.ask(PaneClient.READS_FILES, stub -> stub.verify(request)));
     out().println(json ? ProtoJson.pretty(reply) : text(reply));
     return exitCode(reply.getReport());
   }

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.proto.v1.WaitReply;
 import dev.marmot.proto.v1.WaitRequest;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -10,7 +11,7 @@ import picocli.CommandLine.Option;
     description =
         "Returns when the node's file stands at a position or later. Exit code 3: not in time.",
     mixinStandardHelpOptions = true)
-final class WaitCommand extends PaneCommand {
+final class WaitCommand extends ReplyCommand {
   private static final Duration MARGIN = Duration.ofSeconds(10);
 
   @Option(
@@ -36,7 +37,8 @@ final class WaitCommand extends PaneCommand {
     Duration most = Numbers.duration("timeout", timeout);
     WaitRequest request =
         WaitRequest.newBuilder().setPosition(position).setTimeoutMillis(most.toMillis()).build();
-    out().println(node().ask(most.plus(MARGIN), stub -> stub.wait(request)).getPosition());
+    WaitReply reply = node().ask(most.plus(MARGIN), stub -> stub.wait(request));
+    tell(reply, reply.getPosition());
     return ExitCode.OK;
   }
 }

@@ -27,7 +27,7 @@ public final class AuthKey {
   public boolean matches(String given) {
     return isSet()
         && MessageDigest.isEqual(
-            secret.getBytes(StandardCharsets.UTF_8), given.getBytes(StandardCharsets.UTF_8));
+            given.getBytes(StandardCharsets.UTF_8), secret.getBytes(StandardCharsets.UTF_8));
   }
 
   /** The secret itself, for the client that sends it. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,6 +37,8 @@ public final class ConfigFile {
       throw invalid("cannot be read: " + FileFaults.advice(e), file);
     } catch (YamlEngineException e) {
       throw invalid("is no YAML: " + firstLine(e), file);
+    } catch (StackOverflowError e) { // the library has no limit of its own
+      throw invalid("is nested too deeply", file);
     }
     if (content == null) {
       return Map.of();
@@ -47,8 +50,11 @@ public final class ConfigFile {
     List<ConfigFault> faults = new ArrayList<>();
     map.forEach(
         (key, value) -> {
-          String name = String.valueOf(key);
-          if (value instanceof Map) {
+          String name = isNested(key) ? "config" : String.valueOf(key);
+          if (isNested(key)
+              || value instanceof Map
+              || (value instanceof Collection<?> list
+                  && list.stream().anyMatch(ConfigFile::isNested))) {
             faults.add(new ConfigFault(name, "must be a value, not a section", file.toString()));
           } else {
             values.put(name, text(value));
@@ -58,6 +64,10 @@ public final class ConfigFile {
       throw new InvalidConfigException(faults);
     }
     return values;
+  }
+
+  private static boolean isNested(@Nullable Object value) {
+    return value instanceof Map || value instanceof Collection;
   }
 
   private static String firstLine(YamlEngineException failure) {

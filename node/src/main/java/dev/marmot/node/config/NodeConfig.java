@@ -1,12 +1,23 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.trust.Authorities;
+import dev.marmot.node.trust.KeyedCertificate;
+import dev.marmot.node.trust.NodeTls;
+import dev.marmot.node.trust.Users;
+import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.schema.TablePatterns;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Everything that a node is told at its start. Immutable.
@@ -14,6 +25,8 @@ import java.util.Optional;
  * @param cluster name of the cluster; nodes of different clusters never talk to each other
  * @param database the application's SQLite file
  * @param pane the control pane
+ * @param otlp where metrics are sent; empty: nowhere
+ * @param options as they were given at the start; no secret is one
  * @param notes what the operator should read once: options that no longer do anything
  */
 public record NodeConfig(
@@ -23,8 +36,13 @@ public record NodeConfig(
     RaftConfig raft,
     PaneConfig pane,
     ReplicationConfig replication,
+    PeerSecurity security,
+    Retained retained,
+    Optional<URI> otlp,
+    Map<String, String> options,
     List<String> notes) {
   public NodeConfig {
+    options = Map.copyOf(options);
     notes = List.copyOf(notes);
   }
 
@@ -36,13 +54,43 @@ public record NodeConfig(
             raft.bind(),
             raft.directory(),
             raft.shards(),
-            raft.maxLogEntries(),
             false,
             Optional.of(member),
             raft.adopt(),
             raft.seedFrom(),
             raft.replace());
-    return new NodeConfig(self, cluster, database, joining, pane, replication, notes);
+    return new NodeConfig(
+        self,
+        cluster,
+        database,
+        joining,
+        pane,
+        replication,
+        security,
+        retained,
+        otlp,
+        options,
+        notes);
+  }
+
+  /** When this node's certificates expire, by the option that names each. */
+  public Map<String, Instant> certificates() {
+    Map<String, Instant> all = new TreeMap<>();
+    security.tls().ifPresent(tls -> all.put("tls-cert", tls.expires()));
+    pane.tls().ifPresent(tls -> all.put("pane-tls-cert", tls.get().expires()));
+    return all;
+  }
+
+  /** Certificates that expire soon, and files that were changed into something of no use. */
+  public List<String> warnings(Instant now) {
+    List<String> warnings = new ArrayList<>();
+    certificates()
+        .forEach(
+            (option, end) -> KeyedCertificate.warning(option, end, now).ifPresent(warnings::add));
+    security.tls().flatMap(NodeTls::warning).ifPresent(warnings::add);
+    Stream.of(security.secret(), pane.users(), pane.tls(), pane.clients())
+        .forEach(files -> files.flatMap(Watched::warning).ifPresent(warnings::add));
+    return warnings;
   }
 
   /**
@@ -51,7 +99,6 @@ public record NodeConfig(
    * @param members everybody, this node included; only this node for a cluster of one
    * @param bind where to listen; may be a wildcard address
    * @param directory this node's own directory, {@code <raft-path>/node-<id>}
-   * @param maxLogEntries entries that a raft log keeps for nodes that lag behind
    * @param follow start no raft log now; somebody adds this node later
    * @param join raft address of a member of the running cluster that this node is to join
    * @param adopt the file's rows give way to those of the cluster; a copy of the file is kept
@@ -63,7 +110,6 @@ public record NodeConfig(
       Address bind,
       Path directory,
       int shards,
-      int maxLogEntries,
       boolean follow,
       Optional<Address> join,
       boolean adopt,
@@ -77,9 +123,27 @@ public record NodeConfig(
   /**
    * The control pane.
    *
-   * @param authKey what requests must carry; empty: loopback only
+   * @param authKey who carries it may do everything
+   * @param users who else may ask
+   * @param tls empty: plain text
+   * @param clients authorities whose certificates name users
    */
-  public record PaneConfig(Address bind, AuthKey authKey) {}
+  public record PaneConfig(
+      Address bind,
+      AuthKey authKey,
+      Optional<Watched<Users>> users,
+      Optional<Watched<KeyedCertificate>> tls,
+      Optional<Watched<Authorities>> clients) {
+    /** One in plain text, without users. */
+    public PaneConfig(Address bind, AuthKey authKey) {
+      this(bind, authKey, Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** Whether callers have to say who they are; else only this machine is answered. */
+    public boolean asksWho() {
+      return authKey.isSet() || users.isPresent();
+    }
+  }
 
   /**
    * How changes travel.

@@ -9,6 +9,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -26,7 +27,9 @@ public final class NodeConfigLoader {
   public static final Address DEFAULT_PANE = new Address("localhost", 6010);
   public static final String DEFAULT_CLUSTER = "marmot";
   public static final int DEFAULT_SHARDS = 4;
-  public static final int DEFAULT_MAX_LOG_ENTRIES = 1024;
+
+  /** In the environment. It is no option, since every user of a machine sees those. */
+  public static final String CLUSTER_SECRET = "MARMOT_CLUSTER_SECRET";
 
   /** What is larger, or gathers under load, is spread over the shards. */
   public static final int DEFAULT_INLINE_LIMIT = 4 << 10;
@@ -60,14 +63,14 @@ public final class NodeConfigLoader {
    * Checks and combines.
    *
    * @param options by name, without dashes, as texts; flags as {@code true} or {@code false}
-   * @param environment of the process; {@code AUTH_KEY} is read
+   * @param environment of the process; {@code AUTH_KEY} and {@link #CLUSTER_SECRET} are read
    * @throws InvalidConfigException with all faults
    */
   public static NodeConfig load(Map<String, String> options, Map<String, String> environment) {
-    return new NodeConfigLoader(new ConfigValues(options)).load(environment);
+    return new NodeConfigLoader(new ConfigValues(options)).combine(options, environment);
   }
 
-  private NodeConfig load(Map<String, String> environment) {
+  private NodeConfig combine(Map<String, String> options, Map<String, String> environment) {
     Optional<NodeId> self = self();
     Optional<Path> database = database();
     String cluster = values.read("cluster", NodeConfigLoader::cluster).orElse(DEFAULT_CLUSTER);
@@ -84,23 +87,23 @@ public final class NodeConfigLoader {
     Optional<NodeId> seedFrom = seedFrom(members, follow || join.isPresent());
     Address bind =
         givenBind.orElseGet(() -> defaultBind(self, members, follow || join.isPresent()));
-    Address pane = values.read("bind-pane", Address::parse).orElse(DEFAULT_PANE);
-    if (pane.port() == bind.port() && (pane.host().equals(bind.host()) || bind.isWildcard())) {
-      values.fault("bind-pane", "must not use the port of bind, " + bind, pane.toString());
-    }
+    SecurityOptions security = new SecurityOptions(values, environment);
+    PaneConfig pane = security.pane(pane(bind));
+    PeerSecurity peers = security.peers(self, bind);
     int shards = values.number("shards", DEFAULT_SHARDS, 1, MOST_SHARDS);
-    int maxLogEntries =
-        values.number("max-log-entries", DEFAULT_MAX_LOG_ENTRIES, 16, Integer.MAX_VALUE);
+    Retained retained = new Retained(values);
+    Optional<URI> otlp = values.read("otlp-url", NodeConfigLoader::url);
     ReplicationConfig replication = replication();
     values.flag("verbose", false);
     oneOf("log-level", "error", "warn", "info", "debug");
     oneOf("log-format", "text", "json");
     Optional<Path> raftPath = values.read("raft-path", NodeConfigLoader::path);
-    AuthKey key = AuthKey.of(environment.getOrDefault("AUTH_KEY", ""));
-    List<String> notes = notes(members, bind, pane, key);
+
     if (!values.faults().isEmpty() || self.isEmpty() || database.isEmpty()) {
       throw new InvalidConfigException(values.faults());
     }
+    List<String> notes = notes(members, bind);
+    notes.addAll(security.notes(pane));
     Path directory =
         raftPath
             .orElseGet(() -> besides(database.get()))
@@ -111,20 +114,31 @@ public final class NodeConfigLoader {
         self.get(),
         cluster,
         database.get(),
-        new RaftConfig(
-            members,
-            bind,
-            directory,
-            shards,
-            maxLogEntries,
-            follow,
-            join,
-            adopt,
-            seedFrom,
-            replace),
-        new PaneConfig(pane, key),
+        new RaftConfig(members, bind, directory, shards, follow, join, adopt, seedFrom, replace),
+        pane,
         replication,
+        peers,
+        retained,
+        otlp,
+        options,
         notes);
+  }
+
+  private Address pane(Address bind) {
+    Address pane = values.read("bind-pane", Address::parse).orElse(DEFAULT_PANE);
+    if (pane.port() == bind.port() && (pane.host().equals(bind.host()) || bind.isWildcard())) {
+      values.fault("bind-pane", "must not use the port of bind, " + bind, pane.toString());
+    }
+    return pane;
+  }
+
+  private static URI url(String text) {
+    if (!text.matches("https?://[^@?\\s]+")) {
+      throw new IllegalArgumentException(
+          "must be as in http://localhost:4318/v1/metrics; secrets belong in"
+              + " OTEL_EXPORTER_OTLP_HEADERS");
+    }
+    return URI.create(text);
   }
 
   private void oneOf(String option, String... words) {
@@ -318,7 +332,7 @@ public final class NodeConfigLoader {
     return TablePatterns.of(globs);
   }
 
-  private List<String> notes(List<Member> members, Address bind, Address pane, AuthKey key) {
+  private List<String> notes(List<Member> members, Address bind) {
     List<String> notes = new ArrayList<>();
     values
         .given("replicate")
@@ -337,14 +351,7 @@ public final class NodeConfigLoader {
                   + " with --advertise HOST:PORT, where they reach it")
               .formatted(members.get(0).address()));
     }
-    if (!pane.isLoopback() && !key.isSet()) {
-      notes.add(
-          "bind-pane "
-              + pane
-              + " is not a loopback address and AUTH_KEY is not set: the pane refuses whoever asks"
-              + " from another machine; set AUTH_KEY for the node and its clients, or bind it to"
-              + " localhost");
-    }
+
     return notes;
   }
 }

@@ -1,107 +1,139 @@
 package dev.marmot.node.control;
 
-import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.ControlException.Kind;
-import java.net.InetAddress;
-import java.net.URI;
+import dev.marmot.node.control.Sessions.Login;
+import dev.marmot.node.trust.Role;
+import dev.marmot.node.trust.Users;
+import dev.marmot.node.trust.Watched;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
 
 /**
- * Who may ask. With a secret: whoever sends it. Without: this machine only, and not a web page that
- * a browser on this machine happens to show. Immutable.
+ * Who may ask. With a key or users: whoever proves to be one of them. Without: this machine only,
+ * and not a web page that a browser on this machine happens to show. Thread-safe; refusals are
+ * {@link ControlException}s.
  */
-record Access(AuthKey key) {
+final class Access {
   /** How to authenticate, as HTTP says it in a 401. */
   static final String CHALLENGE = "Bearer realm=\"marmot control pane\"";
 
-  private static final String BEARER = "Bearer ";
+  static final String ADVICE = "set AUTH_KEY to the node's, or MARMOT_USER and MARMOT_PASSWORD";
+  static final String CSRF_HEADER = "X-CSRF-Token";
 
-  /** What of a request decides. Immutable. */
-  record Caller(
-      InetAddress remote,
-      @Nullable String host,
-      @Nullable String origin,
-      @Nullable String authorization,
-      Browser browser) {}
+  private final PaneConfig config;
+  private final Sessions sessions;
+  private final Passwords passwords;
 
-  /** What a browser says of itself. */
-  enum Browser {
-    /** It is none, or has not logged in. */
-    STRANGER,
-    /** It has logged in; but perhaps another site has it send this. */
-    LOGGED_IN,
-    /** It has logged in, and our own page sends this. */
-    OUR_PAGE
+  Access(PaneConfig config, Sessions sessions, Executor hashing) {
+    this.config = config;
+    this.sessions = sessions;
+    this.passwords = new Passwords(config.authKey(), this::users, hashing);
   }
 
-  /** Empty when allowed, else the refusal. */
-  Optional<ControlException> refuse(Caller caller, boolean open, boolean changes) {
-    if (key.isSet()) {
-      boolean known =
-          open
-              || caller.browser() == Browser.OUR_PAGE
-              || (caller.browser() == Browser.LOGGED_IN && !changes);
-      return known ? Optional.empty() : refuseWithoutSecret(caller);
-    }
-    if (!caller.remote().isLoopbackAddress()) {
-      return Optional.of(
-          new ControlException(
-              Kind.FORBIDDEN,
-              "cannot answer "
-                  + caller.remote().getHostAddress()
-                  + ": AUTH_KEY is not set, so the pane answers on loopback only;"
-                  + " set AUTH_KEY for the node and the client"));
-    }
-    if (!isLoopbackName(caller.host()) || !isLoopbackOrigin(caller.origin())) {
-      return Optional.of(
-          new ControlException(
-              Kind.FORBIDDEN,
-              "cannot answer a request for host "
-                  + caller.host()
-                  + (caller.origin() == null ? "" : " from a page of " + caller.origin())
-                  + ": AUTH_KEY is not set; use localhost, or set AUTH_KEY"));
-    }
-    return Optional.empty();
+  private Users users() {
+    return config.users().map(Watched::get).orElse(Users.NONE);
   }
 
-  private Optional<ControlException> refuseWithoutSecret(Caller caller) {
-    String given = caller.authorization();
-    if (given != null && (key.matches(given) || key.matches(withoutScheme(given)))) {
-      return Optional.empty();
+  /** Refuses who is not even answered what is open to all. */
+  void checkPlace(Caller caller) {
+    if (!config.asksWho() && !caller.remote().isLoopbackAddress()) {
+      throw new ControlException(
+          Kind.FORBIDDEN,
+          "cannot answer "
+              + caller.remote().getHostAddress()
+              + ": AUTH_KEY is not set, so the pane answers on loopback only;"
+              + " set AUTH_KEY for the node and the client");
     }
-    return Optional.of(
-        new ControlException(
-            Kind.UNAUTHENTICATED,
-            given == null
-                ? "cannot answer without the header Authorization; set AUTH_KEY to the node's"
-                : "cannot answer: the header Authorization is not this node's AUTH_KEY; set"
-                    + " AUTH_KEY to the node's"));
+    if (!config.asksWho() && !caller.namesLoopbackOnly()) {
+      throw new ControlException(
+          Kind.FORBIDDEN,
+          "cannot answer a request for host "
+              + caller.authority()
+              + caller.header("Origin").map(" from a page of "::concat).orElse("")
+              + ": AUTH_KEY is not set; use localhost, or set AUTH_KEY");
+    }
   }
 
   /**
-   * Clients that know the schemes of HTTP send one; those of the first Marmot send the key only.
+   * Who it is, if he may ask for this path; else it fails.
+   *
+   * @param changes whether the request is anything but a GET
    */
-  private static String withoutScheme(String given) {
-    return given.regionMatches(true, 0, BEARER, 0, BEARER.length())
-        ? given.substring(BEARER.length()).strip()
-        : given;
+  CompletableFuture<Visitor> admit(Caller caller, String path, boolean changes) {
+    return CompletableFuture.completedFuture(caller)
+        .thenCompose(same -> identify(caller, changes, Permissions.needed(path)))
+        .thenApply(
+            visitor -> {
+              Role needed = Permissions.needed(path);
+              if (!visitor.role().includes(needed)) {
+                new Audit(visitor.name(), caller.remote()).log(path, "refused");
+                throw new ControlException(
+                    Kind.FORBIDDEN,
+                    "cannot answer %s: that needs the role %s, and %s is %s; ask an admin"
+                        .formatted(path, needed, visitor.name(), visitor.role()));
+              }
+              return visitor;
+            });
   }
 
-  /** A page elsewhere can make a browser send requests here, also under a name of its own. */
-  private static boolean isLoopbackName(@Nullable String host) {
-    return host == null || host.matches("localhost|127\\.[0-9.]+|\\[?[0:]*:0*1\\]?");
+  private CompletableFuture<Visitor> identify(Caller caller, boolean changes, Role needed) {
+    checkPlace(caller);
+    // Another site cannot read a backup that it has a browser ask for, but it could fill the disk.
+    if (caller.isCrossSite() && (changes || needed != Role.VIEWER)) {
+      throw new ControlException(
+          Kind.FORBIDDEN, "cannot answer a page of another site; use the page of this node");
+    }
+    if (!config.asksWho()) {
+      return CompletableFuture.completedFuture(Visitor.LOCAL);
+    }
+    Optional<String> authorization = caller.header("Authorization");
+    if (authorization.isPresent()) {
+      return passwords.identify(caller.remote(), authorization.get());
+    }
+    return CompletableFuture.completedFuture(
+        sessions
+            .find(caller.session())
+            .filter(
+                login ->
+                    !changes
+                        || caller.header(CSRF_HEADER).filter(login.csrf()::matches).isPresent())
+            .map(Login::visitor)
+            .filter(this::stands)
+            .or(() -> certified(caller.certificates()))
+            .orElseThrow(
+                () ->
+                    new ControlException(
+                        Kind.UNAUTHENTICATED,
+                        "cannot answer without the header Authorization; " + ADVICE)));
   }
 
-  private static boolean isLoopbackOrigin(@Nullable String origin) {
-    if (origin == null) {
-      return true;
+  /** Whether somebody who was let in is still a user, with the same role and password. */
+  boolean stands(Visitor visitor) {
+    return visitor.user().map(users().all()::contains).orElse(true);
+  }
+
+  /** The user who is the common name of a certificate. A connection may outlast that. */
+  private Optional<Visitor> certified(List<X509Certificate> chain) {
+    if (chain.isEmpty() || config.clients().isEmpty()) {
+      return Optional.empty();
     }
     try {
-      String host = URI.create(origin).getHost();
-      return host != null && isLoopbackName(host);
-    } catch (IllegalArgumentException e) {
-      return false;
+      config.clients().get().get().check(chain.toArray(X509Certificate[]::new));
+      return new LdapName(chain.get(0).getSubjectX500Principal().getName())
+          .getRdns().stream()
+              .filter(part -> part.getType().equals("CN"))
+              .findFirst()
+              .flatMap(name -> users().named(name.getValue().toString()))
+              .map(Visitor::of);
+    } catch (CertificateException | InvalidNameException e) {
+      throw new ControlException(Kind.UNAUTHENTICATED, "cannot answer: " + e.getMessage(), e);
     }
   }
 }

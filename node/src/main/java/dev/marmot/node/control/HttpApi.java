@@ -1,14 +1,10 @@
 package dev.marmot.node.control;
 
-import com.google.api.AnnotationsProto;
-import com.google.api.HttpRule;
-import com.google.protobuf.Descriptors;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.ControlGrpc;
 import io.grpc.MethodDescriptor;
-import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -23,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** The HTTP/JSON side of the pane. Thread-safe. */
@@ -33,62 +30,68 @@ final class HttpApi {
   private static final String PROBLEM = "application/problem+json";
   private static final String PLAIN = "text/plain; version=0.0.4; charset=utf-8";
 
-  private final Map<String, Route> routes = new HashMap<>();
-  private final PaneCalls calls;
-  private final Jobs jobs = new Jobs();
-  private final BackupStream backups;
+  /** Paths whose own verb is answered before a route is looked for. */
+  private static final Map<String, HttpMethod> ELSEWHERE =
+      Map.of(
+          "/api/v1/snapshot",
+          HttpMethod.GET,
+          StatusStream.PATH,
+          HttpMethod.GET,
+          "/api/v1/session",
+          HttpMethod.GET,
+          "/login",
+          HttpMethod.POST,
+          "/logout",
+          HttpMethod.POST);
 
-  HttpApi(PaneCalls calls) {
-    this.calls = calls;
-    this.backups = new BackupStream(calls);
+  private final Map<String, Route> routes = new HashMap<>();
+
+  private final Jobs jobs = new Jobs();
+
+  HttpApi() {
     routes.put(
         "/healthz",
         new Route(
             HttpMethod.GET,
-            request -> calls.onPool(ControlPlane::alive).thenApply(HttpApi::alive)));
+            (request, calls) -> calls.onPool(ControlPlane::alive).thenApply(HttpApi::alive)));
     routes.put(
         "/readyz",
         new Route(
             HttpMethod.GET,
-            request -> calls.onPool(ControlPlane::readiness).thenApply(HttpApi::ready)));
+            (request, calls) -> calls.onPool(ControlPlane::readiness).thenApply(HttpApi::ready)));
     routes.put(
         "/metrics",
         new Route(
             HttpMethod.GET,
-            request ->
+            (request, calls) ->
                 calls
                     .onPool(ControlPlane::metrics)
                     .thenApply(text -> new Reply(200, PLAIN, text))));
-    routes.put("/api/v1/openapi.json", new Route(HttpMethod.GET, request -> description()));
+    routes.put(
+        "/api/v1/openapi.json", new Route(HttpMethod.GET, (request, calls) -> description()));
     routes.put("/api/v1/jobs", new Route(HttpMethod.GET, this::jobs));
+    routes.put("/api/v1/jobs/cancel", new Route(HttpMethod.POST, this::cancel));
     ControlGrpc.getServiceDescriptor().getMethods().forEach(this::add);
   }
 
-  /** Opens the path that {@code control.proto} gives a call, if it does. */
+  /** Opens the path that {@code control.proto} gives a call. */
   private <Q, R> void add(MethodDescriptor<Q, R> method) {
-    if (method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier supplier) {
-      Descriptors.MethodDescriptor declared = supplier.getMethodDescriptor();
-      HttpRule rule = declared.getOptions().getExtension(AnnotationsProto.http);
-      boolean get = rule.hasGet();
-      if (get || rule.hasPost()) {
-        routes.put(
-            get ? rule.getGet() : rule.getPost(),
-            new Route(
-                get ? HttpMethod.GET : HttpMethod.POST,
-                request -> answer(method, declared.getInputType(), request)));
-      }
-    }
+    DeclaredCall call = DeclaredCall.of(method);
+    routes.put(
+        call.path(),
+        new Route(call.verb(), (request, calls) -> answer(method, call.request(), request, calls)));
   }
 
   private <Q, R> CompletionStage<Reply> answer(
-      MethodDescriptor<Q, R> method, Descriptor type, HttpServerRequest request) {
+      MethodDescriptor<Q, R> method, Descriptor type, HttpServerRequest request, PaneCalls calls) {
     InputStream fields = QueryFields.read(type, request::getParam).toByteString().newInput();
     CompletionStage<JsonObject> answer =
         calls
             .call(method, method.parseRequest(fields))
             .thenApply(reply -> ProtoJson.object((Message) reply));
     String prefer = request.getHeader("Prefer");
-    if (prefer != null && prefer.contains("respond-async")) { // RFC 7240
+    boolean post = request.method().equals(HttpMethod.POST);
+    if (post && prefer != null && prefer.contains("respond-async")) { // RFC 7240
       String what = String.valueOf(method.getBareMethodName());
       JsonObject job = jobs.begin(what, answer, failure -> problem(Faults.of(failure)));
       request.response().putHeader("Location", "/api/v1/jobs?id=" + job.getLong("id"));
@@ -97,15 +100,23 @@ final class HttpApi {
     return answer.thenApply(reply -> Reply.of(200, reply));
   }
 
-  private CompletionStage<Reply> jobs(HttpServerRequest request) {
-    String id = request.getParam("id");
-    if (id == null) {
+  private CompletionStage<Reply> jobs(HttpServerRequest request, PaneCalls calls) {
+    if (request.getParam("id") == null) {
       return CompletableFuture.completedFuture(Reply.of(200, jobs.all()));
     }
-    return CompletableFuture.completedFuture(
-        (id.matches("[0-9]{1,18}") ? jobs.job(Long.parseLong(id)) : Optional.<JsonObject>empty())
-            .map(job -> Reply.of(200, job))
-            .orElseGet(() -> error(404, "no such job: " + id)));
+    return ofJob(request, job -> Jobs.withProgress(job, calls));
+  }
+
+  private CompletionStage<Reply> cancel(HttpServerRequest request, PaneCalls calls) {
+    return ofJob(request, job -> Jobs.cancel(job, calls));
+  }
+
+  private CompletionStage<Reply> ofJob(
+      HttpServerRequest request, Function<JsonObject, CompletionStage<JsonObject>> action) {
+    String id = request.getParam("id", "");
+    return (id.matches("[0-9]{1,18}") ? jobs.job(Long.parseLong(id)) : Optional.<JsonObject>empty())
+        .map(job -> action.apply(job).thenApply(now -> Reply.of(200, now)))
+        .orElseGet(() -> CompletableFuture.completedFuture(error(404, "no such job: " + id)));
   }
 
   private static CompletionStage<Reply> description() {
@@ -123,10 +134,10 @@ final class HttpApi {
     return path.equals("/healthz") || path.equals("/readyz") || Page.isOpen(path);
   }
 
-  void handle(HttpServerRequest request) {
+  void handle(HttpServerRequest request, PaneCalls calls) {
     if (request.path().equals("/api/v1/snapshot") && request.method().equals(HttpMethod.GET)) {
       var unused =
-          backups
+          new BackupStream(calls)
               .send(request)
               .exceptionally(
                   failure -> {
@@ -136,31 +147,37 @@ final class HttpApi {
       return;
     }
     Route route = routes.get(request.path());
-    if (route == null) {
+    HttpMethod verb = route == null ? ELSEWHERE.get(request.path()) : route.method();
+    if (verb == null) {
       send(request, error(404, "no such path: " + request.path()));
-    } else if (!route.accepts(request.method())) {
-      request.response().putHeader("Allow", route.method().name());
-      send(
-          request,
-          error(405, request.path() + " takes " + route.method() + ", not " + request.method()));
+    } else if (route == null || !route.accepts(request.method())) {
+      request.response().putHeader("Allow", verb.name());
+      send(request, error(405, request.path() + " takes " + verb + ", not " + request.method()));
     } else {
       var unused =
-          answer(route, request)
+          answer(route, request, calls)
               .whenComplete(
                   (reply, thrown) -> send(request, thrown == null ? reply : error(thrown)));
     }
   }
 
-  void refuse(HttpServerRequest request, ControlException refusal) {
+  static void refuse(HttpServerRequest request, int status, String why) {
+    send(request, error(status, why));
+  }
+
+  static void refuse(HttpServerRequest request, ControlException refusal) {
     if (refusal.kind() == Kind.UNAUTHENTICATED) {
       request.response().putHeader("WWW-Authenticate", Access.CHALLENGE);
+    } else if (refusal.kind() == Kind.BUSY) {
+      request.response().putHeader("Retry-After", Long.toString(Guesses.EACH.toSeconds()));
     }
     send(request, error(refusal));
   }
 
-  private static CompletionStage<Reply> answer(Route route, HttpServerRequest request) {
+  private static CompletionStage<Reply> answer(
+      Route route, HttpServerRequest request, PaneCalls calls) {
     try {
-      return route.handler().apply(request);
+      return route.handler().apply(request, calls);
     } catch (ControlException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -201,20 +218,22 @@ final class HttpApi {
         .put("kind", kind);
   }
 
+  static void send(HttpServerRequest request, JsonObject answer) {
+    send(request, Reply.of(200, answer));
+  }
+
   private static void send(HttpServerRequest request, Reply reply) {
     var unused =
         request
             .response()
             .setStatusCode(reply.status())
             .putHeader("Content-Type", reply.type())
-            .putHeader("Cache-Control", "no-store")
-            .putHeader("Server", SERVER)
             .end(reply.body());
   }
 
   /** What a path does. Immutable. */
   private record Route(
-      HttpMethod method, Function<HttpServerRequest, CompletionStage<Reply>> handler) {
+      HttpMethod method, BiFunction<HttpServerRequest, PaneCalls, CompletionStage<Reply>> handler) {
     boolean accepts(HttpMethod given) {
       return given.equals(method)
           || (given.equals(HttpMethod.HEAD) && method.equals(HttpMethod.GET));

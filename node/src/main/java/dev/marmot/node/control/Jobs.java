@@ -1,8 +1,12 @@
 package dev.marmot.node.control;
 
+import dev.marmot.proto.v1.CancelWorkRequest;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.WorkRequest;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -59,5 +63,34 @@ final class Jobs {
     JsonArray list = new JsonArray();
     jobs.values().forEach(list::add);
     return new JsonObject().put("jobs", list);
+  }
+
+  /** The job with how far it is, where it is long work that runs. */
+  static CompletionStage<JsonObject> withProgress(JsonObject job, PaneCalls calls) {
+    if (!runs(job)) {
+      return CompletableFuture.completedFuture(job);
+    }
+    return calls
+        .call(ControlGrpc.getWorkMethod(), WorkRequest.getDefaultInstance())
+        .thenApply(
+            reply ->
+                reply.getWorkList().stream()
+                    .filter(work -> work.getWhat().equals(job.getString("what")))
+                    .findFirst()
+                    .map(work -> job.copy().put("progress", ProtoJson.object(work)))
+                    .orElse(job));
+  }
+
+  /** Has it end soon; one that has ended stays as it is. */
+  static CompletionStage<JsonObject> cancel(JsonObject job, PaneCalls calls) {
+    CancelWorkRequest request =
+        CancelWorkRequest.newBuilder().setWhat(job.getString("what")).build();
+    return runs(job)
+        ? calls.call(ControlGrpc.getCancelWorkMethod(), request).thenApply(told -> job)
+        : CompletableFuture.completedFuture(job);
+  }
+
+  private static boolean runs(JsonObject job) {
+    return job.getString("state").equals("RUNNING");
   }
 }

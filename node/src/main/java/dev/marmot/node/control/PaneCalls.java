@@ -1,10 +1,12 @@
 package dev.marmot.node.control;
 
+import com.google.protobuf.Message;
 import dev.marmot.proto.v1.ControlGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -16,12 +18,34 @@ final class PaneCalls {
   private final ControlPlane plane;
   private final Executor pool;
 
+  private final Optional<Audit> audit;
+
   PaneCalls(ControlPlane plane, Executor pool) {
+    this(plane, pool, Optional.empty());
+  }
+
+  private PaneCalls(ControlPlane plane, Executor pool, Optional<Audit> audit) {
+    this.audit = audit;
     this.plane = plane;
     this.pool = pool;
   }
 
+  /** The same for somebody, whose changes are written into the audit log. */
+  PaneCalls of(Audit who) {
+    return new PaneCalls(plane, pool, Optional.of(who));
+  }
+
   <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
+    DeclaredCall call = DeclaredCall.of(method);
+    return call.changesState()
+        ? audit
+            .orElseThrow()
+            .around(
+                call.name() + " " + ProtoJson.line((Message) request), () -> ask(method, request))
+        : ask(method, request);
+  }
+
+  private <Q, R> CompletionStage<R> ask(MethodDescriptor<Q, R> method, Q request) {
     return onPool(node -> node.call(method, request)).thenCompose(Function.identity());
   }
 

@@ -24,6 +24,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
@@ -42,9 +43,15 @@ public final class PaneClient implements AutoCloseable {
   private final ControlBlockingStub stub;
   private final Address pane;
   private final InetSocketAddress resolved;
+  private final Optional<ClientTls> tls;
 
   private PaneClient(
-      Vertx vertx, ControlBlockingStub stub, Address pane, InetSocketAddress resolved) {
+      Vertx vertx,
+      ControlBlockingStub stub,
+      Address pane,
+      InetSocketAddress resolved,
+      Optional<ClientTls> tls) {
+    this.tls = tls;
     this.vertx = vertx;
     this.resolved = resolved;
     this.stub = stub;
@@ -57,6 +64,15 @@ public final class PaneClient implements AutoCloseable {
    * @throws ControlException when the host name is unknown
    */
   public static PaneClient open(Address pane, AuthKey key) {
+    return open(pane, key, Optional.empty());
+  }
+
+  /**
+   * The same, perhaps in TLS.
+   *
+   * @param key what the header Authorization says
+   */
+  public static PaneClient open(Address pane, AuthKey key, Optional<ClientTls> tls) {
     InetAddress host;
     try {
       host = InetAddress.getByName(pane.host());
@@ -67,21 +83,23 @@ public final class PaneClient implements AutoCloseable {
           e);
     }
     Vertx vertx = PaneVertx.open();
+    HttpClientOptions options = new HttpClientOptions().setConnectTimeout(CONNECT_MILLIS);
+    tls.ifPresent(given -> given.addTo(options));
+    // A certificate is checked against the name that was given.
+    String name = tls.isPresent() && pane.host().indexOf(':') < 0 ? pane.host() : numeric(host);
     GrpcIoClient client =
         GrpcIoClient.client(
-            vertx,
-            new GrpcClientOptions().setMaxMessageSize(MESSAGE_BYTES),
-            new HttpClientOptions().setConnectTimeout(CONNECT_MILLIS));
+            vertx, new GrpcClientOptions().setMaxMessageSize(MESSAGE_BYTES), options);
     ControlBlockingStub stub =
         ControlGrpc.newBlockingStub(
-            new GrpcIoClientChannel(
-                client, SocketAddress.inetSocketAddress(pane.port(), numeric(host))));
+            new GrpcIoClientChannel(client, SocketAddress.inetSocketAddress(pane.port(), name)));
     InetSocketAddress resolved = new InetSocketAddress(host, pane.port());
     return new PaneClient(
         vertx,
         (key.isSet() ? withKey(stub, key) : stub).withInterceptors(new LostPanes(vertx, resolved)),
         pane,
-        resolved);
+        resolved,
+        tls);
   }
 
   /** Of an IPv6 address with brackets, since it becomes part of the name of the host asked for. */
@@ -139,7 +157,7 @@ public final class PaneClient implements AutoCloseable {
     try {
       return method.apply(stub.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     } catch (StatusRuntimeException e) {
-      throw faults.of(e, () -> PaneProbe.look(resolved));
+      throw faults.of(e, () -> PaneProbe.look(resolved, tls));
     }
   }
 

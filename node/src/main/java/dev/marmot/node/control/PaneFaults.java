@@ -35,7 +35,14 @@ record PaneFaults(Address pane, boolean changes, Duration timeout) {
               Kind.INVALID,
               "cannot ask %s: what answers there is not a control pane of Marmot; give --pane the"
                       .formatted(pane)
-                  + " bind-pane of a node, not its bind (the raft port)",
+                  + " bind-pane of a node, not its bind (the raft port), with https:// if it has TLS",
+              failure);
+      case DISTRUSTED ->
+          new ControlException(
+              Kind.FAILED,
+              "cannot ask %s: TLS fails; see that the pane has TLS, that its certificate names this"
+                      .formatted(pane)
+                  + " host, and that MARMOT_PANE_CA is the file of its authority",
               failure);
       case SILENT ->
           unanswered(

@@ -7,6 +7,8 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
 
 /** Finds out whether something answers at an address, and what. Stateless. */
 final class PaneProbe {
@@ -24,7 +26,9 @@ final class PaneProbe {
     /** Something that takes connections and says nothing. */
     SILENT,
     /** Nothing takes connections. */
-    NOBODY
+    NOBODY,
+    /** TLS was asked for, and fails. */
+    DISTRUSTED
   }
 
   static boolean takesConnections(InetSocketAddress address) {
@@ -36,13 +40,15 @@ final class PaneProbe {
     }
   }
 
-  static Found look(InetSocketAddress address) {
-    Found found = ask(address);
+  static Found look(InetSocketAddress address, Optional<ClientTls> tls) {
+    Found found = ask(address, tls);
     // A pane that closes just now breaks off as something else would; then nobody is left there.
-    return found == Found.OTHER && !takesConnections(address) ? Found.NOBODY : found;
+    return (found == Found.OTHER || found == Found.DISTRUSTED) && !takesConnections(address)
+        ? Found.NOBODY
+        : found;
   }
 
-  private static Found ask(InetSocketAddress address) {
+  private static Found ask(InetSocketAddress address, Optional<ClientTls> tls) {
     try (Socket socket = new Socket()) {
       try {
         socket.connect(address, WAIT_MILLIS);
@@ -50,14 +56,16 @@ final class PaneProbe {
         return Found.NOBODY;
       }
       socket.setSoTimeout(WAIT_MILLIS);
-      socket
-          .getOutputStream()
+      Socket open = tls.isPresent() ? tls.get().over(socket, address.getHostString()) : socket;
+      open.getOutputStream()
           .write(
               "GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
                   .getBytes(StandardCharsets.US_ASCII));
-      return isPane(head(socket.getInputStream())) ? Found.PANE : Found.OTHER;
+      return isPane(head(open.getInputStream())) ? Found.PANE : Found.OTHER;
     } catch (SocketTimeoutException e) {
       return Found.SILENT;
+    } catch (SSLException e) {
+      return Found.DISTRUSTED;
     } catch (IOException e) {
       return Found.OTHER; // it broke off instead of answering
     }

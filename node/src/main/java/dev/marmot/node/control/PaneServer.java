@@ -2,25 +2,15 @@ package dev.marmot.node.control;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
-import dev.marmot.node.control.Access.Browser;
-import dev.marmot.node.control.Access.Caller;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NetworkFaults;
 import io.vertx.core.Vertx;
-import io.vertx.core.http.Cookie;
-import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.HostAndPort;
 import io.vertx.core.net.SocketAddress;
-import io.vertx.grpcio.server.GrpcIoServer;
-import io.vertx.grpcio.server.GrpcIoServiceBridge;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -34,23 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The control pane's one port: HTTP/1.1 and HTTP/2 in clear, gRPC told from JSON by its content
- * type. Thread-safe.
+ * The control pane's one port: HTTP/1.1 and HTTP/2, in clear or in TLS, gRPC told from JSON by its
+ * content type. Thread-safe.
  */
 public final class PaneServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PaneServer.class);
   private static final int THREADS = 2;
   private static final int WAITING_REQUESTS = 128;
 
+  private static final int WAITING_PASSWORDS = 16;
+  private static final int MOST_HEAD_BYTES = 8_192;
+  private static final int BACKLOG = 1_024;
+  private static final long LOOK_MILLIS = 2_000;
+
   private final Vertx vertx;
   private final HttpServer server;
   private final ExecutorService pool;
+  private final ExecutorService hashing;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  private PaneServer(Vertx vertx, HttpServer server, ExecutorService pool) {
+  private PaneServer(Vertx vertx, HttpServer server, String name) {
     this.vertx = vertx;
     this.server = server;
-    this.pool = pool;
+    this.pool = pool(name + "-pane-", THREADS, WAITING_REQUESTS);
+    this.hashing = pool(name + "-passwords-", 1, WAITING_PASSWORDS);
   }
 
   /**
@@ -67,20 +64,35 @@ public final class PaneServer implements AutoCloseable {
     } catch (IOException e) {
       throw cannotBind(config.bind(), e);
     }
-    ExecutorService pool = pool(name);
-    Vertx vertx = PaneVertx.open();
-    HttpServer server = vertx.createHttpServer(options());
-    PaneServer pane = new PaneServer(vertx, server, pool);
-    server.requestHandler(
-        pane.dispatcher(new Access(config.authKey()), new PaneCalls(plane, pool)));
+    Connections connections = new Connections();
+    Vertx vertx = PaneVertx.open(connections);
+    Optional<PaneTls> tls = PaneTls.of(config);
+    HttpServer server =
+        vertx.createHttpServer(tls.map(now -> now.addTo(options())).orElseGet(PaneServer::options));
+    PaneServer pane = new PaneServer(vertx, server, name);
+    Sessions sessions = new Sessions();
+    Reception reception =
+        new Reception(
+            vertx,
+            connections,
+            new PaneCalls(plane, pane.pool),
+            new Access(config, sessions, pane.hashing),
+            new Logins(sessions, "marmot-session-" + name));
+    server
+        .requestHandler(reception::handle)
+        .exceptionHandler(PaneServer::broken)
+        .connectionHandler(connection -> connection.exceptionHandler(PaneServer::broken));
     try {
       var unused = await(server.listen(address));
     } catch (IOException e) {
       pane.close();
       throw cannotBind(config.bind(), e);
     }
+    var unusedTimer = vertx.setPeriodic(LOOK_MILLIS, id -> connections.sweep());
+    tls.ifPresent(now -> pane.follow(config, now));
     log.atInfo()
         .addKeyValue("address", new Address(config.bind().host(), pane.port()))
+        .addKeyValue("tls", tls.isPresent())
         .log("pane open");
     return pane;
   }
@@ -98,82 +110,33 @@ public final class PaneServer implements AutoCloseable {
     return server.actualPort();
   }
 
-  private io.vertx.core.Handler<HttpServerRequest> dispatcher(Access access, PaneCalls calls) {
-    HttpApi http = new HttpApi(calls);
-    Sessions sessions = new Sessions();
-    Page page = new Page(vertx, access.key(), sessions, calls);
-    GrpcIoServer grpc = GrpcIoServer.server(vertx);
-    GrpcIoServiceBridge.bridge(calls.service()).bind(grpc);
-    return request -> {
-      boolean isGrpc = isGrpc(request);
-      Optional<ControlException> refusal =
-          access.refuse(
-              caller(request, sessions),
-              !isGrpc && HttpApi.isOpen(request.path()),
-              isGrpc || !request.method().equals(HttpMethod.GET));
-      log.atDebug()
-          .addKeyValue("method", request.method())
-          .addKeyValue("path", request.path())
-          .addKeyValue("refused", refusal.isPresent())
-          .log("asked");
-      if (refusal.isPresent() && isGrpc) {
-        refuseGrpc(request, refusal.get());
-      } else if (refusal.isPresent()) {
-        http.refuse(request, refusal.get());
-      } else if (isGrpc) {
-        grpc.handle(request);
-      } else if (!page.handle(request)) {
-        http.handle(request);
-      }
-    };
+  /** Strangers do not fill the log. */
+  private static void broken(Throwable why) {
+    log.atDebug().addKeyValue("reason", why.toString()).log("a connection broke");
   }
 
-  private static boolean isGrpc(HttpServerRequest request) {
-    String type = request.getHeader("Content-Type");
-    return type != null && type.startsWith("application/grpc");
-  }
-
-  private static Caller caller(HttpServerRequest request, Sessions sessions) {
-    HostAndPort authority = request.authority();
-    String remote = request.connection().remoteAddress(true).hostAddress();
-    return new Caller(
-        literal(remote),
-        authority == null ? null : authority.host(),
-        request.getHeader("Origin"),
-        request.getHeader("Authorization"),
-        browser(request, sessions));
-  }
-
-  /** Other sites cannot have a browser send a header of this name. */
-  private static Browser browser(HttpServerRequest request, Sessions sessions) {
-    Cookie cookie = request.getCookie(Sessions.COOKIE);
-    if (cookie == null || !sessions.knows(cookie.getValue())) {
-      return Browser.STRANGER;
-    }
-    return request.getHeader("X-Marmot-Page") == null ? Browser.LOGGED_IN : Browser.OUR_PAGE;
-  }
-
-  private static InetAddress literal(String address) {
-    return new InetSocketAddress(address, 0).getAddress();
-  }
-
-  /** A gRPC refusal is a response without a body whose headers are its trailers. */
-  private static void refuseGrpc(HttpServerRequest request, ControlException refusal) {
-    String message = String.valueOf(refusal.getMessage());
+  /** New connections get the certificates that the files have then. */
+  private void follow(PaneConfig config, PaneTls used) {
     var unused =
-        request
-            .response()
-            .putHeader("Content-Type", "application/grpc")
-            .putHeader(Faults.ANSWER_NAME, refusal.kind().name())
-            .putHeader("grpc-status", String.valueOf(refusal.kind().grpc().value()))
-            .putHeader(
-                "grpc-message",
-                URLEncoder.encode(message, StandardCharsets.UTF_8).replace("+", "%20"))
-            .end();
+        vertx.setTimer(
+            LOOK_MILLIS,
+            id -> {
+              PaneTls now = PaneTls.of(config).orElseThrow();
+              if (!now.equals(used)) {
+                server
+                    .updateSSLOptions(now.anew(), true)
+                    .onFailure(
+                        e -> log.atWarn().setCause(e).log("the pane keeps its old certificate"));
+              }
+              follow(config, now);
+            });
   }
 
   private static HttpServerOptions options() {
-    return new HttpServerOptions().setMaxInitialLineLength(8_192).setIdleTimeout(0);
+    return new HttpServerOptions()
+        .setMaxInitialLineLength(MOST_HEAD_BYTES)
+        .setMaxHeaderSize(MOST_HEAD_BYTES)
+        .setAcceptBacklog(BACKLOG);
   }
 
   private static SocketAddress resolve(Address bind) throws IOException {
@@ -181,20 +144,16 @@ public final class PaneServer implements AutoCloseable {
         bind.port(), InetAddress.getByName(bind.host()).getHostAddress());
   }
 
-  private static ExecutorService pool(String name) {
+  private static ExecutorService pool(String name, int threads, int waiting) {
     AtomicInteger number = new AtomicInteger();
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
+            threads,
+            threads,
             10,
             TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(WAITING_REQUESTS),
-            task -> {
-              Thread thread = new Thread(task, name + "-pane-" + number.incrementAndGet());
-              thread.setDaemon(true);
-              return thread;
-            });
+            new LinkedBlockingQueue<>(waiting),
+            task -> JobThread.daemon(name + number.incrementAndGet(), task));
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }
@@ -227,6 +186,7 @@ public final class PaneServer implements AutoCloseable {
       log.atWarn().setCause(e).log("pane did not close in time");
     } finally {
       pool.shutdownNow();
+      hashing.shutdownNow();
     }
   }
 }

@@ -1,23 +1,48 @@
 package dev.marmot.node.control;
 
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.ChannelHandler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.impl.transports.NioTransport;
+import io.vertx.core.impl.transports.TransportInternal;
+import io.vertx.core.net.NetServerOptions;
 
 /** The event loop of a pane or of its client: as small as it gets, and no files in /tmp. */
 final class PaneVertx {
   private PaneVertx() {}
 
   static Vertx open() {
-    return Vertx.vertx(
-        new VertxOptions()
-            .setEventLoopPoolSize(1)
-            .setWorkerPoolSize(1)
-            .setInternalBlockingPoolSize(1)
-            .setUseDaemonThread(true)
-            .setFileSystemOptions(
-                new FileSystemOptions()
-                    .setFileCachingEnabled(false)
-                    .setClassPathResolvingEnabled(false)));
+    return Vertx.vertx(options());
+  }
+
+  /** One whose servers hand each connection to somebody first. */
+  static Vertx open(ChannelHandler accepting) {
+    NioTransport sockets =
+        new NioTransport() {
+          @Override
+          public void configure(
+              NetServerOptions options, boolean domainSocket, ServerBootstrap bootstrap) {
+            super.configure(options, domainSocket, bootstrap);
+            bootstrap.handler(accepting);
+          }
+        };
+    return Vertx.builder()
+        .with(options())
+        .withTransport(new TransportInternal("nio", true, null, sockets))
+        .build();
+  }
+
+  private static VertxOptions options() {
+    return new VertxOptions()
+        .setEventLoopPoolSize(1)
+        .setWorkerPoolSize(1)
+        .setInternalBlockingPoolSize(1)
+        .setUseDaemonThread(true)
+        .setFileSystemOptions(
+            new FileSystemOptions()
+                .setFileCachingEnabled(false)
+                .setClassPathResolvingEnabled(false));
   }
 }

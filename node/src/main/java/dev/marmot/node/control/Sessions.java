@@ -1,44 +1,58 @@
 package dev.marmot.node.control;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.marmot.node.config.AuthKey;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Browsers that have shown the secret: from then on each proves it by a cookie. Thread-safe. */
+/** Browsers that have logged in: from then on each proves it by a cookie. Thread-safe. */
 final class Sessions {
-  static final String COOKIE = "marmot-session";
   static final Duration LASTS = Duration.ofHours(12);
+
   private static final int TOKEN_BYTES = 32;
-  private static final int MOST = 1_000;
+  private static final int MOST_OF_ONE = 100;
 
-  private final SecureRandom random = new SecureRandom();
+  @GuardedBy("this")
+  private final List<Login> oldestFirst = new ArrayList<>();
 
-  /** When each ends. */
-  private final Map<String, Long> ends = new ConcurrentHashMap<>();
+  /**
+   * One of them.
+   *
+   * @param token what its cookie holds
+   * @param csrf what the page sends with each change; no other site can know it
+   */
+  record Login(Visitor visitor, AuthKey token, AuthKey csrf, long endNanos) {}
 
-  /** Begins one, and returns what its cookie holds. */
-  String begin() {
-    long now = System.nanoTime();
-    ends.values().removeIf(end -> end - now < 0);
-    if (ends.size() >= MOST) {
-      ends.clear(); // somebody logs in without end; the others do it again
+  /** Who logs in without end loses his own sessions only. */
+  synchronized Login begin(Visitor visitor) {
+    List<Login> own = oldestFirst.stream().filter(one -> one.visitor().equals(visitor)).toList();
+    if (own.size() >= MOST_OF_ONE) {
+      end(own.get(0));
     }
+    Login login = new Login(visitor, draw(), draw(), System.nanoTime() + LASTS.toNanos());
+    oldestFirst.add(login);
+    return login;
+  }
+
+  private static AuthKey draw() {
     byte[] token = new byte[TOKEN_BYTES];
-    random.nextBytes(token);
-    String text = HexFormat.of().formatHex(token);
-    ends.put(text, now + LASTS.toNanos());
-    return text;
+    new SecureRandom().nextBytes(token);
+    return AuthKey.of(HexFormat.of().formatHex(token));
   }
 
-  boolean knows(@Nullable String token) {
-    Long end = token == null ? null : ends.get(token);
-    return end != null && end - System.nanoTime() > 0;
+  synchronized Optional<Login> find(@Nullable String token) {
+    oldestFirst.removeIf(login -> login.endNanos() - System.nanoTime() < 0);
+    return oldestFirst.stream()
+        .filter(login -> token != null && login.token().matches(token))
+        .findFirst();
   }
 
-  void end(String token) {
-    ends.remove(token);
+  synchronized void end(Login login) {
+    oldestFirst.remove(login);
   }
 }

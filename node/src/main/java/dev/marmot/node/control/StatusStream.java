@@ -10,6 +10,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * server-sent events, so that nobody has to ask again and again. Thread-safe.
  */
 final class StatusStream {
+  static final String PATH = "/api/v1/stream";
+
   private static final long EVERY_MILLIS = 1_000;
   private static final int MOST = 32;
   private static final int EVENTS = 100;
@@ -30,19 +33,27 @@ final class StatusStream {
     this.calls = calls;
   }
 
-  /** Whether one more may listen; it then does until it goes. */
-  boolean open(HttpServerRequest request) {
+  /** Whether one more may listen; it then does until it goes, or is not welcome any more. */
+  boolean open(HttpServerRequest request, BooleanSupplier welcome) {
     if (listeners.incrementAndGet() > MOST) {
       listeners.decrementAndGet();
       return false;
     }
     HttpServerResponse response = request.response().setChunked(true);
-    response
-        .putHeader("Content-Type", "text/event-stream")
-        .putHeader("Cache-Control", "no-store")
-        .putHeader("X-Accel-Buffering", "no");
+    response.putHeader("Content-Type", "text/event-stream").putHeader("X-Accel-Buffering", "no");
+
     Listener listener = new Listener(response);
-    long timer = vertx.setPeriodic(1, EVERY_MILLIS, id -> listener.tell());
+    long timer =
+        vertx.setPeriodic(
+            1,
+            EVERY_MILLIS,
+            id -> {
+              if (welcome.getAsBoolean()) {
+                listener.tell();
+              } else {
+                var unused = request.connection().close();
+              }
+            });
     response.closeHandler(
         gone -> {
           boolean was = vertx.cancelTimer(timer);

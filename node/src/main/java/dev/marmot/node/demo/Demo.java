@@ -30,7 +30,7 @@ public final class Demo {
    */
   public boolean run() throws IOException, InterruptedException {
     LocalFolder folder = LocalFolder.create(options.directory(), FILE);
-    LocalCluster cluster = new LocalCluster(folder, out);
+    LocalCluster cluster = new LocalCluster(folder, out, options.tls());
     try (AtEnd end = new AtEnd(() -> end(cluster, folder))) {
       return show(folder, cluster, end);
     }
@@ -45,6 +45,8 @@ public final class Demo {
     }
     Duration ready = cluster.start(NODES, options.nodeCommand(), List.of());
     out.println("All ready after " + ready.toMillis() + " ms.");
+    out.println(
+        "Between them: " + cluster.nodes().get(0).client().status().getPeerSecurity() + ".");
     out.println();
     out.println(
         "Each order is written with plain SQL into one node's file, and read from the others:");

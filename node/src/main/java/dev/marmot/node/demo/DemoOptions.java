@@ -9,11 +9,16 @@ import java.util.Optional;
  *
  * @param directory where to work; empty: a temporary directory, deleted at the end
  * @param once end after the comparison instead of waiting for Ctrl-C
+ * @param tls whether the nodes speak TLS to each other
  * @param nodeCommand how to start a {@code marmot} process, without its arguments
  * @param launcher what a person types, for the hints
  */
 public record DemoOptions(
-    Optional<Path> directory, boolean once, List<String> nodeCommand, String launcher) {
+    Optional<Path> directory,
+    boolean once,
+    boolean tls,
+    List<String> nodeCommand,
+    String launcher) {
   public DemoOptions {
     nodeCommand = List.copyOf(nodeCommand);
   }

@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -48,6 +49,14 @@ public final class EventLog extends AppenderBase<ILoggingEvent> {
       for (String logger : List.of(OURS, "marmot")) {
         context.getLogger(logger).setLevel(Level.valueOf(name));
       }
+      // Libraries speak, too, then. Their own DEBUG and TRACE lines would hold whole log entries,
+      // and so rows.
+      boolean debug = name.equals("DEBUG");
+      context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(debug ? Level.INFO : Level.WARN);
+      context.getLogger("org.apache.ratis").setLevel(debug ? Level.INFO : Level.ERROR);
+      context
+          .getLogger("org.apache.ratis.server.RaftServer$Division")
+          .setLevel(debug ? Level.INFO : Level.OFF);
     }
     return name;
   }

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.EpochHistory;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.db.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -55,12 +56,12 @@ public final class NodeDirectory implements AutoCloseable {
 
   private static FileChannel lockFile(Path path) throws IOException {
     try {
-      Files.createDirectories(path);
+      PrivateFiles.directory(path);
       return FileChannel.open(
           path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     } catch (IOException e) {
-      throw new IOException(
-          "cannot use directory %s (from raft-path): %s".formatted(path, FileFaults.advice(e)), e);
+      String why = e instanceof PrivateFiles.OfAnotherUser ? e.getMessage() : FileFaults.advice(e);
+      throw new IOException("cannot use directory %s (from raft-path): %s".formatted(path, why), e);
     }
   }
 

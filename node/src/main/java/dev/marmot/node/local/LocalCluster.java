@@ -2,8 +2,11 @@ package dev.marmot.node.local;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.control.ControlException;
+import dev.marmot.node.trust.CertificateFolder;
+import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,17 +18,21 @@ import org.jspecify.annotations.Nullable;
 /** The processes of one cluster. Started by one thread; may be closed by another. */
 public final class LocalCluster implements AutoCloseable {
   private static final Duration READY_WITHIN = Duration.ofSeconds(60);
+  private static final Duration CERTIFIED = Duration.ofDays(365);
   private static final Duration BARRIER = Duration.ofSeconds(60);
 
   private final LocalFolder folder;
   private final PrintWriter out;
+  private final boolean tls;
   private @Nullable LocalPorts ports;
   private final List<LocalNode> nodes = new CopyOnWriteArrayList<>();
 
   /**
    * @param out where the log of a node is shown that does not start
+   * @param tls whether the nodes get certificates, and speak TLS to each other
    */
-  public LocalCluster(LocalFolder folder, PrintWriter out) {
+  public LocalCluster(LocalFolder folder, PrintWriter out, boolean tls) {
+    this.tls = tls;
     this.folder = folder;
     this.out = out;
   }
@@ -41,9 +48,10 @@ public final class LocalCluster implements AutoCloseable {
     ports = chosen;
     List<String> all = new ArrayList<>(options);
     all.add("--bootstrap=" + chosen.bootstrap(size));
+    certify(size + 1);
     long begin = System.nanoTime();
     for (int id = 1; id <= size; id++) {
-      nodes.add(LocalNode.start(folder, id, program, all, chosen));
+      nodes.add(LocalNode.start(folder, id, program, withTls(id, all), chosen));
     }
     for (LocalNode node : nodes) {
       awaitReady(node, begin);
@@ -60,10 +68,37 @@ public final class LocalCluster implements AutoCloseable {
     var unused = folder.createNode(id);
     long begin = System.nanoTime();
     LocalNode node =
-        LocalNode.start(folder, id, program, List.of("--join=" + chosen.raft(1)), chosen);
+        LocalNode.start(
+            folder, id, program, withTls(id, List.of("--join=" + chosen.raft(1))), chosen);
     nodes.add(node);
     awaitReady(node, begin);
     return Duration.ofNanos(System.nanoTime() - begin);
+  }
+
+  private CertificateFolder certificates() {
+    return new CertificateFolder(folder.directory().resolve("certs"));
+  }
+
+  private void certify(int size) throws IOException {
+    if (!tls) {
+      return;
+    }
+    try {
+      certificates().init(CERTIFIED);
+      for (int id = 1; id <= size; id++) {
+        var unused = certificates().node(new NodeId(id), List.of(), CERTIFIED);
+      }
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot make certificates: " + e.getMessage(), e);
+    }
+  }
+
+  private List<String> withTls(int id, List<String> options) {
+    List<String> all = new ArrayList<>(options);
+    if (tls) {
+      all.addAll(certificates().options(new NodeId(id)));
+    }
+    return all;
   }
 
   /** Waits until a node that was started again is ready; returns how long that took. */

@@ -66,8 +66,9 @@ public final class LocalNode implements AutoCloseable {
 
   private Process launch() throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command);
-    // These panes are on loopback; a key of the caller's cluster is not theirs.
+    // These panes are on loopback; key and options of the caller's cluster are not theirs.
     builder.environment().remove("AUTH_KEY");
+    builder.environment().keySet().removeIf(name -> name.startsWith("MARMOT_"));
     File log = folder.log(id).toFile();
     builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(log));
     return builder.start();

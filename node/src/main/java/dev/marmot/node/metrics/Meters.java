@@ -10,10 +10,12 @@ import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.distribution.ValueAtPercentile;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -44,8 +46,9 @@ public final class Meters implements Timings, AutoCloseable {
   };
 
   private final int self;
-  private final PrometheusMeterRegistry registry =
+  private final PrometheusMeterRegistry prometheus =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final CompositeMeterRegistry registry = new CompositeMeterRegistry().add(prometheus);
   private final StateMeters state;
   private final Map<Step, Timer> steps = new EnumMap<>(Step.class);
   private final Map<Integer, Timer> delays = new ConcurrentHashMap<>();
@@ -162,14 +165,25 @@ public final class Meters implements Timings, AutoCloseable {
       new ProcessorMetrics().bindTo(registry);
     }
     state.update(status, shards, conflicts);
-    return registry.scrape();
+    return prometheus.scrape();
+  }
+
+  /**
+   * Also sends everything to a collector of OpenTelemetry, until this is closed.
+   *
+   * @param look has {@link #scrape} called
+   */
+  public void push(URI collector, Runnable look) {
+    registry.add(OtlpPush.start(self, collector, look));
   }
 
   @Override
-  public synchronized void close() {
-    if (collector != null) {
-      collector.close();
+  public void close() {
+    registry.close(); // not under the lock: a push may be waiting for it
+    synchronized (this) {
+      if (collector != null) {
+        collector.close();
+      }
     }
-    registry.close();
   }
 }

@@ -21,6 +21,7 @@ final class StateMeters {
   private final MeterRegistry registry;
   private final MultiGauge info;
   private final MultiGauge conflicts;
+  private final MultiGauge certificates;
   private final List<PerLog> logs = new ArrayList<>();
   private final List<PerMember> members = new ArrayList<>();
   private volatile StatusReply status = StatusReply.getDefaultInstance();
@@ -33,6 +34,11 @@ final class StateMeters {
     this.registry = registry;
     info = many("marmot.info", "1, with the node, its cluster and its version");
     conflicts = many("marmot.conflicts", "Entries of the conflict log by reason");
+    certificates =
+        many(
+            "marmot.certificate.expiry.timestamp.seconds",
+            "When a certificate of this node expires");
+    schema();
     node();
     file("marmot.database", database, "Size of the SQLite file");
     file(
@@ -65,9 +71,44 @@ final class StateMeters {
         "Rows that wait until a local one in their way is ordered",
         StatusReply::getParkedRows);
     gauge("marmot.warnings", "Warnings in marmot status", StatusReply::getWarningsCount);
+    gauge(
+        "marmot.change.sets.in.flight",
+        "Change sets that are proposed and not applied here yet",
+        StatusReply::getChangeSetsInFlight);
+    counter(
+        "marmot.refused.entries",
+        "Entries of the raft logs that were passed over",
+        StatusReply::getRefusedEntries);
     counter("marmot.applied.rows", "Rows applied", StatusReply::getAppliedRows);
     counter("marmot.applied.change.sets", "Change sets", StatusReply::getAppliedChangeSets);
     counter("marmot.splits", "Transactions that were too large to stay one", s -> s.getSplits());
+  }
+
+  private void schema() {
+    gauge(
+        "marmot.schema.version",
+        "Schema changes that are in the file",
+        s -> s.getSchema().getMade());
+    gauge(
+        "marmot.schema.pending",
+        "Own schema changes that are not ordered yet",
+        s -> s.getSchema().getPending());
+    gauge(
+        "marmot.schema.missing",
+        "Objects that cannot be created here",
+        s -> s.getSchema().getMissing());
+    gauge(
+        "marmot.schema.waiting",
+        "Whether a change waits for marmot schema apply",
+        s -> s.getSchema().getWaiting().isEmpty() ? 0 : 1);
+    gauge(
+        "marmot.schema.converting",
+        "Whether a large table is being converted",
+        s -> s.getSchema().getConverting().isEmpty() ? 0 : 1);
+    gauge(
+        "marmot.schema.changing.seconds",
+        "For how long the application has been changing the schema",
+        s -> s.getSchema().getChangingMillis() / 1e3);
   }
 
   private MultiGauge many(String name, String description) {
@@ -106,6 +147,11 @@ final class StateMeters {
 
   void update(StatusReply now, ShardsReply shards, Map<String, Long> reasons) {
     status = now;
+    certificates.register(
+        now.getCertificatesList().stream()
+            .map(one -> Row.of(Tags.of("option", one.getOption()), one.getExpiresMillis() / 1e3))
+            .toList(),
+        true);
     info.register(
         List.of(
             Row.of(

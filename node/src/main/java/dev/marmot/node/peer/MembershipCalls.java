@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.JoinReply;
 import dev.marmot.proto.v1.JoinRequest;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.proto.v1.NodeIdentity;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
@@ -26,11 +27,12 @@ import java.util.function.Supplier;
 public final class MembershipCalls {
   /** Which cluster is this, and who belongs to it? Answers anybody. */
   public static final PeerMethod<DescribeRequest, DescribeReply> DESCRIBE =
-      new PeerMethod<>("describe", DescribeRequest.parser(), DescribeReply.parser());
+      new PeerMethod<>(
+          "describe", DescribeRequest.parser(), DescribeReply.parser(), Audience.ANYBODY);
 
   /** Answered, by any member, when the caller is one. */
   public static final PeerMethod<JoinRequest, JoinReply> JOIN =
-      new PeerMethod<>("join", JoinRequest.parser(), JoinReply.parser());
+      new PeerMethod<>("join", JoinRequest.parser(), JoinReply.parser(), Audience.FORMER_MEMBERS);
 
   /** Members from this number on are full copies that do not vote. */
   private static final int MOST_VOTERS = 5;

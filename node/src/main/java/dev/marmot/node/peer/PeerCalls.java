@@ -10,6 +10,7 @@ import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.HelloRequest;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
@@ -24,7 +25,7 @@ import java.util.function.Supplier;
 /** The calls between nodes: how this node answers them, and how it makes them. Thread-safe. */
 public final class PeerCalls {
   private static final PeerMethod<HelloRequest, HelloReply> HELLO =
-      new PeerMethod<>("hello", HelloRequest.parser(), HelloReply.parser());
+      new PeerMethod<>("hello", HelloRequest.parser(), HelloReply.parser(), Audience.ANYBODY);
   private static final PeerMethod<FlushRequest, FlushReply> FLUSH =
       new PeerMethod<>("flush", FlushRequest.parser(), FlushReply.parser());
   private static final PeerMethod<AwaitPositionRequest, AwaitPositionReply> AWAIT =

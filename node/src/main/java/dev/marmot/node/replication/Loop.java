@@ -2,6 +2,7 @@ package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.order.ProtocolViolation;
 import dev.marmot.raft.JobThread;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,10 +16,14 @@ final class Loop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Loop.class);
   private static final long PAUSE_AFTER_ERROR_MILLIS = 500;
 
+  private static final Duration WEDGED_AFTER = Duration.ofMinutes(5);
+
   private final String name;
   private final Step step;
   private final Signal signal = new Signal();
   private final Thread thread;
+  private final Wedge wedge;
+  private volatile long steppedNanos = System.nanoTime();
   private volatile boolean running = true;
   private volatile @Nullable String error;
   private volatile boolean failed;
@@ -27,6 +32,7 @@ final class Loop implements AutoCloseable {
     this.name = name;
     this.step = step;
     this.thread = new Thread(this::run, name);
+    this.wedge = new Wedge(thread, WEDGED_AFTER);
   }
 
   void start() {
@@ -35,6 +41,18 @@ final class Loop implements AutoCloseable {
 
   void wake() {
     signal.raise();
+  }
+
+  /** The same, unless it has begun a step within this time. */
+  void wakeUnlessWithin(Duration time) {
+    if (System.nanoTime() - steppedNanos > time.toNanos()) {
+      wake();
+    }
+  }
+
+  /** Whether its thread hangs, as on a dead disk or in a deadlock. */
+  boolean wedged() {
+    return wedge.holds();
   }
 
   /** Why the last step failed; null when it did not. */
@@ -50,7 +68,11 @@ final class Loop implements AutoCloseable {
   private void run() {
     try {
       while (running) {
-        signal.await(next());
+        steppedNanos = System.nanoTime();
+        wedge.inStep(true);
+        long wait = next();
+        wedge.inStep(false);
+        signal.await(wait);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

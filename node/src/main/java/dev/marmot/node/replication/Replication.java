@@ -1,34 +1,28 @@
 package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.apply.Applier;
-import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.HeldRetry;
 import dev.marmot.node.replication.apply.Rhythm;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
-import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.DecidedAhead;
-import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.OlderCopyCheck;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.origin.Origin;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.replication.origin.Pace;
 import dev.marmot.node.replication.retention.LogMaintenance;
-import dev.marmot.node.replication.retention.Skips;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
-import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -42,10 +36,11 @@ import org.slf4j.LoggerFactory;
 final class Replication implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Replication.class);
   private static final long IDLE_MILLIS = 1_000;
+  private static final Duration KEYS_UNWATCHED = Duration.ofMillis(10);
   private static final Duration LONGEST_IN_MEMORY = Duration.ofMinutes(5);
   private static final Duration ORIGIN_PATIENCE = Duration.ofMinutes(2);
 
-  private final Parts parts;
+  private final ReplicationParts parts;
   private final Watchers watchers;
   private final OrderedLogs logs;
   private final OlderCopyGuard guard;
@@ -62,7 +57,8 @@ final class Replication implements AutoCloseable {
   private final Requests<Runnable> tasks = new Requests<>();
 
   /** Opens an epoch; nothing is captured or applied before {@link #start}. */
-  Replication(Parts parts, Watchers watchers, OrderedLogs logs, BooleanSupplier leadsOrderLog) {
+  Replication(
+      ReplicationParts parts, Watchers watchers, OrderedLogs logs, BooleanSupplier leadsOrderLog) {
     this.parts = parts;
     this.watchers = watchers;
     this.logs = logs;
@@ -121,40 +117,18 @@ final class Replication implements AutoCloseable {
     origin.open();
   }
 
-  /**
-   * What is there before the logs are. Immutable.
-   *
-   * @param self this node's id
-   */
-  record Parts(
-      int self,
-      ReplicaStore store,
-      EpochCounter counter,
-      OriginOptions sending,
-      ApplierOptions applying,
-      ChunkIndex chunks,
-      Skips skips,
-      RowsInDoubt doubt,
-      StateWaiters waiters) {}
-
-  /**
-   * Who is told what, on the applier's thread.
-   *
-   * @param fence of each fence and its position
-   * @param olderCopy that the file was set back
-   * @param hold of schema changes before they are made
-   * @param timings of every step, on any thread
-   */
-  record Watchers(
-      BiConsumer<Fence, Long> fence,
-      Consumer<RuntimeException> olderCopy,
-      SchemaHold hold,
-      Timings timings) {}
-
   void start() {
-    parts.store().onCommit(originLoop::wake);
+    parts.store().onCommit(this::committed);
+    // While leaders are elected: else the first change set waits until zstd is unpacked and loaded.
+    var unused = between(() -> ChangeSetCodec.decode(ChangeSetCodec.encode(List.of())));
     applierLoop.start();
     originLoop.start();
+  }
+
+  /** The application uses up its keys also while nothing is ordered, and the applier rests. */
+  private void committed() {
+    originLoop.wake();
+    applierLoop.wakeUnlessWithin(KEYS_UNWATCHED);
   }
 
   OrderedLogs logs() {
@@ -318,6 +292,10 @@ final class Replication implements AutoCloseable {
   /** Whether a part has stopped for good. */
   boolean failed() {
     return applierLoop.failed() || originLoop.failed();
+  }
+
+  boolean wedged() {
+    return applierLoop.wedged() || originLoop.wedged();
   }
 
   Applier applier() {

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Replicator.class);
 
-  private final Replication.Parts parts;
+  private final ReplicationParts parts;
   private volatile BiConsumer<Fence, Long> onFence = (fence, position) -> {};
   private volatile Consumer<RuntimeException> onOlderCopy = failure -> {};
   private volatile SchemaHold hold = SchemaHold.none();
@@ -57,7 +57,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
       ApplierOptions applierOptions) {
     ChunkIndex chunks = new ChunkIndex(store::state, ProtocolRules.ALL);
     this.parts =
-        new Replication.Parts(
+        new ReplicationParts(
             self,
             store,
             counter,
@@ -132,7 +132,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * @param leadsOrderLog whether this node is the one that looks after the others' epochs now
    */
   public void start(OrderedLogs logs, BooleanSupplier leadsOrderLog) {
-    Replication.Watchers watchers = new Replication.Watchers(onFence, onOlderCopy, hold, timings);
+    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
     running = replication;
     replication.start();
@@ -312,6 +312,16 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   /** What this node passes over in the raft logs; empty when nothing. */
   public Optional<String> unreadable() {
     return parts.chunks().unreadable().warning();
+  }
+
+  /** How many entries of the raft logs that is, since the start. */
+  public long refusedEntries() {
+    return parts.chunks().unreadable().count();
+  }
+
+  /** Whether a part has hung for minutes; it is noticed between two such questions. */
+  public boolean wedged() {
+    return look(Replication::wedged, false);
   }
 
   /** Whether a part has stopped for good. */

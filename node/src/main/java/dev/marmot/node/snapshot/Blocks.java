@@ -2,6 +2,7 @@ package dev.marmot.node.snapshot;
 
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.SnapshotBlock;
@@ -71,7 +72,12 @@ final class Blocks {
    * @throws IOException when they are not the bytes that the manifest promises
    */
   static byte[] unpack(SnapshotBlock block, long number, long checksum) throws IOException {
-    byte[] bytes = Zstd.decompress(block.getData().toByteArray(), SIZE);
+    byte[] bytes;
+    try {
+      bytes = Zstd.decompress(block.getData().toByteArray(), SIZE);
+    } catch (ZstdException | IndexOutOfBoundsException e) {
+      throw new IOException("block %d of the snapshot came damaged".formatted(number), e);
+    }
     if (block.getNumber() != number || checksum(bytes) != checksum) {
       throw new IOException("block %d of the snapshot came damaged".formatted(number));
     }

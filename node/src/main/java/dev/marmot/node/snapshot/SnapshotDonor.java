@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.SnapshotBlockRequest;
 import dev.marmot.proto.v1.SnapshotManifest;
 import dev.marmot.proto.v1.SnapshotReply;
 import dev.marmot.proto.v1.SnapshotRequest;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
@@ -37,9 +38,14 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotDonor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDonor.class);
   static final PeerMethod<SnapshotRequest, SnapshotReply> OPEN =
-      new PeerMethod<>("snapshot", SnapshotRequest.parser(), SnapshotReply.parser());
+      new PeerMethod<>(
+          "snapshot", SnapshotRequest.parser(), SnapshotReply.parser(), Audience.NEWCOMERS);
   static final PeerMethod<SnapshotBlockRequest, SnapshotBlock> BLOCK =
-      new PeerMethod<>("snapshot-block", SnapshotBlockRequest.parser(), SnapshotBlock.parser());
+      new PeerMethod<>(
+          "snapshot-block",
+          SnapshotBlockRequest.parser(),
+          SnapshotBlock.parser(),
+          Audience.NEWCOMERS);
 
   private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
   private static final Duration KEEP = Duration.ofMinutes(10);

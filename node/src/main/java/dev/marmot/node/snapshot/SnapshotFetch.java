@@ -105,6 +105,13 @@ public final class SnapshotFetch {
           "cannot fetch a snapshot: node %d sends format %d, this version knows 1; update it"
               .formatted(manifest.getDonor(), manifest.getFormat()));
     }
+    if (manifest.getSize() <= 0
+        || Blocks.count(manifest.getSize()) != manifest.getBlockChecksumsCount()) {
+      throw new IOException(
+          "cannot fetch a snapshot: node %d names %d checksums for %d bytes; ask another one"
+              .formatted(
+                  manifest.getDonor(), manifest.getBlockChecksumsCount(), manifest.getSize()));
+    }
     Files.createDirectories(directory);
     Path coming = directory.resolve("incoming.db");
     if (!Files.exists(coming)) {

@@ -2,9 +2,11 @@ package dev.marmot.node.snapshot;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.SingleJob;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.NotStartedException;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.sqlite.backup.SnapshotFile;
@@ -37,6 +39,7 @@ public final class SnapshotSaver implements AutoCloseable {
   private final Supplier<Donation> donate;
   private final String version;
   private final Clock clock;
+  private final LongWork work;
   private final SingleJob job;
 
   /**
@@ -44,7 +47,9 @@ public final class SnapshotSaver implements AutoCloseable {
    * @param version of Marmot, which the file keeps
    * @param donate begins a snapshot of this node
    */
-  public SnapshotSaver(String name, String version, Supplier<Donation> donate, Clock clock) {
+  public SnapshotSaver(
+      String name, String version, Supplier<Donation> donate, Clock clock, LongWork work) {
+    this.work = work;
     this.version = version;
     this.donate = donate;
     this.clock = clock;
@@ -53,14 +58,20 @@ public final class SnapshotSaver implements AutoCloseable {
 
   /** Saves one; completes when it is durable. */
   public CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
-    return job.run(() -> run(request));
+    return job.run(
+        () -> {
+          try (LongWork.Task task = work.begin(ControlGrpc.getSaveSnapshotMethod())) {
+            return run(request, task);
+          }
+        });
   }
 
-  private SaveSnapshotReply run(SaveSnapshotRequest request) {
+  private SaveSnapshotReply run(SaveSnapshotRequest request, LongWork.Task task) {
     long start = System.nanoTime();
     Path target = target(request);
-    SqliteSnapshot snapshot = snapshot();
+    SqliteSnapshot snapshot = snapshot(task);
     try {
+      task.step("writes the file with its checksums");
       SnapshotInfo info =
           SnapshotFile.save(snapshot, target, version, clock.instant(), request.getReplace());
       long bytes = Files.size(target);
@@ -111,10 +122,12 @@ public final class SnapshotSaver implements AutoCloseable {
     return target.normalize();
   }
 
-  private SqliteSnapshot snapshot() {
+  private SqliteSnapshot snapshot(LongWork.Task task) {
+    task.step("copies the database");
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     try (Donation donation = donate.get()) {
       while (!donation.step()) {
+        task.step("waits until this node's own writes are ordered");
         if (System.nanoTime() > deadline) {
           throw new ControlException(
               Kind.TIMEOUT,

@@ -24,6 +24,7 @@ final class FileOptions {
             .withExcluded(replication.excluded())
             .withMaxRowBytes(replication.maxRowBytes())
             .withKeepBoth(replication.keepBoth())
+            .withConflictRows(config.retained()::conflictRows)
             .withStaging(directory.snapshots());
     StoreOptions keyed = replication.keyBlocks() ? plain.withKeysOf(keyOwner(config)) : plain;
     return replication.schema().replicates()

@@ -9,6 +9,7 @@ import dev.marmot.node.start.Comparison.Waiting;
 import dev.marmot.proto.v1.ContentReply;
 import dev.marmot.proto.v1.ContentRequest;
 import dev.marmot.proto.v1.FirstContent;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.PeerHandler;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class FirstStart implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FirstStart.class);
   private static final PeerMethod<ContentRequest, ContentReply> CONTENT =
-      new PeerMethod<>("content", ContentRequest.parser(), ContentReply.parser());
+      new PeerMethod<>("content", ContentRequest.parser(), ContentReply.parser(), Audience.ANYBODY);
   private static final Duration CALL = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 100;
 

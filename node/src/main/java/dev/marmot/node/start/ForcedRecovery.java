@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.ForcedCluster;
 import dev.marmot.raft.ratis.disk.ForcedCluster.Survived;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -200,8 +201,8 @@ public final class ForcedRecovery implements AutoCloseable {
   private void checkAlone(Findings findings) throws IOException {
     for (Member member : findings.formerMembers()) {
       if (!member.id().equals(findings.self())
-          && Introduction.answers(
-              new Address(member.host(), member.port()), identity.getCluster())) {
+          && new Introduction(findings.self(), Trust.NONE)
+              .answers(new Address(member.host(), member.port()), identity.getCluster())) {
         throw new IOException(
             "cannot recover %s: %s at %s runs; with a majority running nothing needs recovery, else"
                     .formatted(findings.self(), member.id(), member.address())

@@ -1,6 +1,7 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.snapshot.LargeRowsException;
 import dev.marmot.node.snapshot.SnapshotFetch;
@@ -9,6 +10,8 @@ import dev.marmot.proto.v1.DescribeRequest;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.peer.PeerClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,7 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a node asks of a cluster before it is a part of it. Stateless. */
+/** What a node asks of a cluster before it is a part of it. Immutable. */
 public final class Introduction {
   private static final Duration CALL = Duration.ofSeconds(5);
 
@@ -34,10 +37,20 @@ public final class Introduction {
   private static final Duration DONOR = Duration.ofMinutes(10);
   private static final int ATTEMPTS = 6;
 
-  private Introduction() {}
+  private final NodeId self;
+  private final Trust trust;
+
+  Introduction(NodeId self, Trust trust) {
+    this.self = self;
+    this.trust = trust;
+  }
+
+  Introduction(NodeConfig config) {
+    this(config.self(), config.security().trust());
+  }
 
   /** Which cluster a node belongs to, and who else does. */
-  public static DescribeReply describe(Address member) throws IOException {
+  public DescribeReply describe(Address member) throws IOException {
     return describe(member, 0, 0);
   }
 
@@ -48,10 +61,10 @@ public final class Introduction {
    * @param joining number with which the asking node wants to join, and what stands against it is
    *     wanted, too; else 0
    */
-  public static DescribeReply describe(Address member, int node, int joining) throws IOException {
+  public DescribeReply describe(Address member, int node, int joining) throws IOException {
     IOException last = new IOException("not asked");
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      try (PeerClient client = new PeerClient(member.host(), member.port())) {
+      try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
         DescribeRequest request =
             DescribeRequest.newBuilder().setNode(node).setJoining(joining).build();
         DescribeReply reply = describe(client, request);
@@ -96,14 +109,13 @@ public final class Introduction {
    *
    * @param node that asks before it opens its raft logs
    */
-  public static List<KnownLife> known(List<Address> members, String cluster, int node)
-      throws IOException {
+  public List<KnownLife> known(List<Address> members, String cluster, int node) throws IOException {
     DescribeRequest request = DescribeRequest.newBuilder().setNode(node).build();
     List<PeerClient> clients = new ArrayList<>();
     List<CompletableFuture<Optional<KnownLife>>> answers = new ArrayList<>();
     try {
       for (Address member : members) {
-        PeerClient client = new PeerClient(member.host(), member.port());
+        PeerClient client = new PeerClient(self, trust, member.host(), member.port());
         clients.add(client);
         answers.add(
             MembershipCalls.DESCRIBE
@@ -125,13 +137,17 @@ public final class Introduction {
         .map(DescribeReply::getKnown);
   }
 
-  /** Whether a node of a cluster answers at an address now. */
-  public static boolean answers(Address address, String cluster) throws IOException {
-    try (PeerClient client = new PeerClient(address.host(), address.port())) {
+  /**
+   * Whether a node of a cluster answers at an address now. One that does not say its cluster to a
+   * stranger counts.
+   */
+  public boolean answers(Address address, String cluster) throws IOException {
+    PeerClient client = new PeerClient(self, trust, address.host(), address.port());
+    try (client) {
       DescribeReply reply = describe(client, DescribeRequest.getDefaultInstance());
       return reply.getIdentity().getCluster().equals(cluster);
     } catch (ExecutionException | TimeoutException e) {
-      return false; // that is what was asked
+      return client.distrusted();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
@@ -144,8 +160,7 @@ public final class Introduction {
    * @param directory where the snapshot is kept while it comes
    * @param progress told how far it is
    */
-  public static void bring(
-      List<Address> members, Path directory, Path database, Consumer<String> progress)
+  public void bring(List<Address> members, Path directory, Path database, Consumer<String> progress)
       throws IOException {
     IOException last = new IOException("no other node is known");
     boolean allHoldBack = !members.isEmpty();
@@ -168,10 +183,10 @@ public final class Introduction {
         last);
   }
 
-  private static void bring(
+  private void bring(
       Address member, boolean lastResort, Path directory, Path database, Consumer<String> progress)
       throws IOException {
-    try (PeerClient client = new PeerClient(member.host(), member.port())) {
+    try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
       String from = "brings the database from " + member + ": ";
       progress.accept(from + "waits for the snapshot");
       new SnapshotFetch(client::call, directory, SnapshotFetch.Start.EMPTY)

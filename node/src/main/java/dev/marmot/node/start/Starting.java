@@ -14,6 +14,7 @@ import dev.marmot.proto.v1.JoinClusterRequest;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
+import dev.marmot.proto.v1.WorkReply;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.util.Optional;
@@ -33,7 +34,8 @@ public final class Starting implements ControlPlane {
   private final CallHandlers handlers =
       new CallHandlers()
           .atOnce(ControlGrpc.getStatusMethod(), this::status)
-          .atOnce(ControlGrpc.getJoinMethod(), this::join);
+          .atOnce(ControlGrpc.getJoinMethod(), this::join)
+          .atOnce(ControlGrpc.getWorkMethod(), request -> WorkReply.getDefaultInstance());
   private volatile @Nullable ControlPlane node;
   private volatile String progress = "";
 
@@ -103,7 +105,7 @@ public final class Starting implements ControlPlane {
     }
     NodeIdentity cluster;
     try {
-      cluster = Introduction.describe(member).getIdentity();
+      cluster = new Introduction(config).describe(member).getIdentity();
     } catch (IOException e) {
       throw new ControlException(Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);
     }

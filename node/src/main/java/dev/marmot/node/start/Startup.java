@@ -18,6 +18,7 @@ import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -97,7 +98,8 @@ public final class Startup {
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
     if (fileLost) {
       log.atWarn().addKeyValue("database", config.database()).log("no file: bringing a snapshot");
-      Introduction.bring(others(members), directory.snapshots(), config.database(), progress);
+      new Introduction(config)
+          .bring(others(members), directory.snapshots(), config.database(), progress);
     }
     if (newcomer) {
       // Of a former life under this id only the cluster knows.
@@ -162,8 +164,11 @@ public final class Startup {
       progress.accept("asks " + member + " about the cluster");
       boolean newcomer = stored.isEmpty() && !config.raft().replace();
       DescribeReply reply =
-          Introduction.describe(
-              member, config.self().value(), newcomer ? config.self().value() : 0);
+          new Introduction(config)
+              .describe(member, config.self().value(), newcomer ? config.self().value() : 0);
+      if (reply.getKnown().getEpoch() == ReplicaState.REMOVED) {
+        throw new RemovedException(config.self());
+      }
       Optional<String> refusal = Joining.refusal(config, member, reply);
       if (refusal.isPresent()) {
         throw new IllegalStateException(refusal.get());
@@ -346,7 +351,7 @@ public final class Startup {
     KnownLives lives =
         new KnownLives(self, name.get(), store.state().file(), lastStart, check(store, epochs));
     progress.accept("asks the other nodes what they know of this one");
-    for (KnownLife known : Introduction.known(others(members), cluster, self)) {
+    for (KnownLife known : new Introduction(config).known(others(members), cluster, self)) {
       refuse(lives.refusal(known));
     }
   }

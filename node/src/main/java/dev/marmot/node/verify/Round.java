@@ -2,6 +2,7 @@ package dev.marmot.node.verify;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.LongWork;
 import dev.marmot.node.replication.NotStartedException;
 import dev.marmot.proto.v1.DifferingTable;
 import dev.marmot.proto.v1.Fence;
@@ -13,12 +14,14 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.content.TableHash;
 import dev.marmot.sqlite.content.TableHashes;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +38,8 @@ final class Round implements AutoCloseable {
   private final int self;
   private final List<Member> members;
   private final VerifyCalls calls;
+  private final LongWork.Task task;
+  private final Function<String, Optional<Reading>> readings;
   private final Map<Integer, String> errors = new TreeMap<>();
   private final Set<Long> undecided = new HashSet<>();
   private final String id = UUID.randomUUID().toString();
@@ -42,7 +47,18 @@ final class Round implements AutoCloseable {
   private Map<Integer, TableHashes> hashes = Map.of();
   private List<Difference> differences = List.of();
 
-  Round(RaftNode raft, NodeId self) {
+  /**
+   * One that has not begun.
+   *
+   * @param readings what this node reads for the comparison with an id
+   */
+  Round(
+      RaftNode raft,
+      NodeId self,
+      LongWork.Task task,
+      Function<String, Optional<Reading>> readings) {
+    this.task = task;
+    this.readings = readings;
     this.self = self.value();
     this.members = raft.members();
     this.calls = new VerifyCalls(raft, id);
@@ -55,6 +71,7 @@ final class Round implements AutoCloseable {
    * @param wait for which a node may take to get there
    */
   void compare(Consumer<Fence> fences, Duration wait) {
+    task.step("waits until all nodes stand at one position");
     Map<Integer, CompletableFuture<VerifyKeysReply>> asked = new TreeMap<>();
     for (Member member : members) { // before the fence, so that nobody passes it unprepared
       asked.put(member.id().value(), calls.keys(member.id(), wait));
@@ -64,6 +81,11 @@ final class Round implements AutoCloseable {
     checkSomebody(keys.keySet());
     keys.values().forEach(reply -> undecided.addAll(reply.getUndecidedList()));
     Answers.checkFew(undecided.size());
+    Optional<Reading> own = readings.apply(id);
+    task.step(
+        "reads the rows",
+        () -> own.map(Reading::hashedRows).orElse(0L),
+        () -> own.map(Reading::allRows).orElse(0L));
     hashes = answers(ask(keys.keySet(), node -> calls.hashes(new NodeId(node), undecided)));
     checkSomebody(hashes.keySet());
     checkPositions();
@@ -96,7 +118,7 @@ final class Round implements AutoCloseable {
     asked.forEach(
         (node, answer) -> {
           try {
-            answers.put(node, answer.join());
+            answers.put(node, task.await(answer));
           } catch (CompletionException e) {
             errors.put(node, Failures.reason(e));
           }

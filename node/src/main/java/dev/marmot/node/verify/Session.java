@@ -1,6 +1,7 @@
 package dev.marmot.node.verify;
 
 import dev.marmot.sqlite.content.Reading;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
@@ -61,7 +62,14 @@ final class Session {
     reading.completeExceptionally(
         new IllegalStateException(
             "cannot compare: this node has given the comparison up; verify again"));
+    reading().ifPresent(Reading::abandon);
     var unused = reading.thenAcceptAsync(Session::close, thread);
+  }
+
+  Optional<Reading> reading() {
+    return reading.isDone() && !reading.isCompletedExceptionally()
+        ? Optional.of(reading.join())
+        : Optional.empty();
   }
 
   private static void close(Reading opened) {

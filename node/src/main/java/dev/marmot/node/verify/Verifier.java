@@ -2,9 +2,11 @@ package dev.marmot.node.verify;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.SingleJob;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.VerifyReply;
 import dev.marmot.proto.v1.VerifyReport;
 import dev.marmot.proto.v1.VerifyRequest;
@@ -33,8 +35,18 @@ public final class Verifier implements AutoCloseable {
   private final Replicator replicator;
   private final Barrier barrier;
   private final SingleJob job;
+  private final VerifyReadings readings;
+  private final LongWork work;
 
-  public Verifier(RaftNode raft, NodeId self, Replicator replicator, Barrier barrier) {
+  public Verifier(
+      RaftNode raft,
+      NodeId self,
+      Replicator replicator,
+      Barrier barrier,
+      VerifyReadings readings,
+      LongWork work) {
+    this.readings = readings;
+    this.work = work;
     this.raft = raft;
     this.self = self;
     this.replicator = replicator;
@@ -50,18 +62,24 @@ public final class Verifier implements AutoCloseable {
           new ControlException(Kind.INVALID, "wait: must be at most 20m (got " + millis + " ms)"));
     }
     Duration wait = millis == 0 ? DEFAULT_WAIT : Duration.ofMillis(millis);
-    return job.run(() -> run(wait, request.getRepair()));
+    return job.run(
+        () -> {
+          try (LongWork.Task task = work.begin(ControlGrpc.getVerifyMethod())) {
+            return run(wait, request.getRepair(), task);
+          }
+        });
   }
 
-  private VerifyReply run(Duration wait, boolean repair) {
+  private VerifyReply run(Duration wait, boolean repair, LongWork.Task task) {
     VerifyReply.Builder reply = VerifyReply.newBuilder();
     long sent;
-    try (Round round = new Round(raft, self)) {
+    try (Round round = new Round(raft, self, task, readings::reading)) {
       round.compare(replicator::propose, wait);
       VerifyReport report = noted(round.report());
       if (!repair || report.getEqual() || !round.complete()) {
         return reply.setReport(report).build();
       }
+      task.step("sends the rows of the majority again");
       sent = new Repair(self.value(), round).run();
       reply.setBeforeRepair(report).setResent(sent).setReport(report);
     }
@@ -70,7 +88,7 @@ public final class Verifier implements AutoCloseable {
     }
     long everything = ordered(sent, wait);
     log.atInfo().addKeyValue("rows", sent).addKeyValue("position", everything).log("repaired");
-    try (Round again = new Round(raft, self)) {
+    try (Round again = new Round(raft, self, task, readings::reading)) {
       again.compare(replicator::propose, wait);
       return reply.setReport(noted(again.report())).build();
     }

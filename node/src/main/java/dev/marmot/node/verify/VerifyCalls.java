@@ -64,6 +64,10 @@ final class VerifyCalls {
   private static TableHashes hashes(VerifyHashesReply reply) {
     Map<String, TableHash> tables = new HashMap<>();
     for (VerifiedTable table : reply.getTablesList()) {
+      if (table.getSumsCount() != 3 * TableHashes.BUCKETS) {
+        throw new IllegalArgumentException(
+            "its answer has " + table.getSumsCount() + " sums for a table");
+      }
       long[] sums = table.getSumsList().stream().mapToLong(Long::longValue).toArray();
       tables.put(table.getTable(), new TableHash(sums));
     }

@@ -8,12 +8,14 @@ import dev.marmot.proto.v1.VerifyResendRequest;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -82,6 +84,11 @@ public final class VerifyReadings implements AutoCloseable {
       log.atWarn().addKeyValue("position", position).setCause(e).log("no reading");
       session.failed(e);
     }
+  }
+
+  /** What this node reads for a comparison; empty while it has not got there. */
+  synchronized Optional<Reading> reading(String id) {
+    return Optional.ofNullable(sessions.get(id)).flatMap(Session::reading);
   }
 
   private synchronized boolean isOver(String id) {

@@ -67,6 +67,10 @@ class ConfigCommandTest {
             .replace("#bootstrap:", "bootstrap:")
             .replaceAll("(?m)^# {2}- ", "  - ");
 
-    assertThat(marmot(Map.of(), "config", "check", file(filled))).as(output.toString()).isZero();
+    assertThat(marmot(Map.of(), "config", "check", file(filled))).as("an open port").isEqualTo(2);
+    Map<String, String> secret = Map.of("MARMOT_CLUSTER_SECRET", "s3cret".repeat(5));
+    assertThat(marmot(secret, "config", "check", file(filled))).as(output.toString()).isZero();
+    assertThat(marmot(secret, "config", "show", "--json", file(filled))).isZero();
+    assertThat(output.toString()).contains("MARMOT_CLUSTER_SECRET").doesNotContain("s3cret");
   }
 }

@@ -85,7 +85,12 @@ class MainTest {
     }
 
     assertThat(started).hasSize(ways.length);
-    assertThat(started.stream().map(NodeConfig::toString).distinct()).hasSize(1);
+    // All but how they were written.
+    assertThat(
+            started.stream()
+                .map(config -> config.toString().replace(config.options().toString(), ""))
+                .distinct())
+        .hasSize(1);
   }
 
   @Test

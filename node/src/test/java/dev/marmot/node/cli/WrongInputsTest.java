@@ -217,11 +217,11 @@ class WrongInputsTest {
             "cannot use directory .* \\(from raft-path\\): .*: Not a directory; check the path"),
         wrong(RUN + "$dir/a.db --raft-path $dir/raft", 1, "another process uses it; stop that"),
         wrong(
-            "run --node-id 1 --db-path $dir/b1.db --bind 192.0.2.7:$free",
+            "run --node-id 1 --db-path $dir/b1.db --insecure --bind 192.0.2.7:$free",
             1,
             "cannot listen on 192.0.2.7 port $free: 192.0.2.7 is not an address of this machine"),
         wrong(
-            "run --node-id 1 --db-path $dir/b2.db --bind no-such-host.invalid:$free",
+            "run --node-id 1 --db-path $dir/b2.db --insecure --bind no-such-host.invalid:$free",
             1,
             "cannot listen on .*: the host name no-such-host.invalid does not resolve .*bind an"
                 + " IP"),

@@ -28,8 +28,15 @@ final class Browser implements AutoCloseable {
   Browser(int width, boolean dark) {
     ChromeOptions options =
         new ChromeOptions()
-            .addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage")
+            .addArguments(
+                "--headless=new",
+                "--disable-dev-shm-usage",
+                "--disable-background-networking",
+                "--disable-component-update")
             .setBinary(program("chromium"));
+    if (System.getProperty("user.name").equals("root")) {
+      options.addArguments("--no-sandbox"); // else it does not start
+    }
     if (dark) {
       options.addArguments("--force-dark-mode", "--blink-settings=preferredColorScheme=0");
     }

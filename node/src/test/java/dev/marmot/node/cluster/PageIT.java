@@ -29,9 +29,13 @@ class PageIT {
             new Cluster(directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);").start();
         Browser page = new Browser(1280, false);
         Browser phone = new Browser(400, true)) {
-      for (NodeProcess node : cluster.nodes()) {
-        Tools.sqlite(node.database(), "INSERT INTO t VALUES(1,'of node " + node.id() + "');");
+      // Node 2 cannot hear of the first row before it has written its own.
+      cluster.node(2).kill();
+      for (int id = 1; id <= 2; id++) {
+        Tools.sqlite(cluster.node(id).database(), "INSERT INTO t VALUES(1,'of node " + id + "');");
       }
+      cluster.node(2).start();
+      cluster.awaitReady();
       String address = "http://127.0.0.1:" + cluster.node(1).panePort() + "/";
       page.open(address);
       shows(page, "#verdict", "All is well");
@@ -92,12 +96,17 @@ class PageIT {
         Browser page = new Browser(800, false)) {
       page.open("http://127.0.0.1:" + pane.port() + "/");
       shows(page, "form", "AUTH_KEY");
-      page.find("input").sendKeys("guess\n");
+      page.find("input[name=key]").sendKeys("guess\n");
       shows(page, "form", "not this node's key");
       page.picture("login");
-      page.find("input").clear();
-      page.find("input").sendKeys("s3cret\n");
+      page.find("input[name=key]").clear();
+      page.find("input[name=key]").sendKeys("s3cret\n");
       shows(page, ".cluster", "asked n1");
+      page.find("section .more button").click();
+      page.find("dialog button.main").click();
+      shows(page, ".notice", "Leaders are spread"); // with the token of its session
+      page.find("#logout").click();
+      shows(page, "form", "AUTH_KEY");
     }
   }
 }

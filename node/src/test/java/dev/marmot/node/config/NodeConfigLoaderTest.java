@@ -16,7 +16,8 @@ class NodeConfigLoaderTest {
   private static final String THREE = "1@10.0.0.1:8610,2@db-2.example:8610,3@[fd00::3]:8161";
 
   private static Map<String, String> options(String... keysAndValues) {
-    Map<String, String> options = new HashMap<>();
+    // What an open port needs is the matter of SecurityOptionsTest.
+    Map<String, String> options = new HashMap<>(Map.of("insecure", "true"));
     for (int i = 0; i < keysAndValues.length; i += 2) {
       options.put(keysAndValues[i], keysAndValues[i + 1]);
     }
@@ -92,7 +93,7 @@ class NodeConfigLoaderTest {
     assertThat(config.raft().bind()).hasToString("0.0.0.0:8161");
     assertThat(config.raft().directory()).isEqualTo(Path.of("/data/shop.db-raft/node-3"));
     assertThat(config.raft().shards()).isEqualTo(4);
-    assertThat(config.raft().maxLogEntries()).isEqualTo(1024);
+    assertThat(config.retained().logs().entries()).isEqualTo(1024);
     assertThat(config.raft().follow()).isFalse();
     assertThat(config.cluster()).isEqualTo("marmot");
     assertThat(config.pane().bind()).hasToString("localhost:6010");

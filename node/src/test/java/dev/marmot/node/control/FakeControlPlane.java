@@ -14,6 +14,8 @@ import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.proto.v1.VerifyReply;
+import dev.marmot.proto.v1.VerifyRequest;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class FakeControlPlane implements ControlPlane {
   /** Called at each look at the conflicts. */
   public volatile Runnable onConflicts = () -> {};
 
+  private final LongWork work = new LongWork();
   private final CallHandlers handlers =
       cluster
           .addTo(new CallHandlers())
@@ -57,7 +60,17 @@ public final class FakeControlPlane implements ControlPlane {
           .on(ControlGrpc.getBarrierMethod(), this::barrier)
           .atOnce(ControlGrpc.getConflictsMethod(), this::conflicts)
           .atOnce(ControlGrpc.getHeldMethod(), this::held)
-          .atOnce(ControlGrpc.getRetryMethod(), request -> retried);
+          .atOnce(ControlGrpc.getRetryMethod(), request -> retried)
+          .atOnce(ControlGrpc.getWorkMethod(), work::list)
+          .atOnce(ControlGrpc.getCancelWorkMethod(), work::cancel)
+          .atOnce(ControlGrpc.getVerifyMethod(), this::verifyForEver);
+
+  private VerifyReply verifyForEver(VerifyRequest request) {
+    try (LongWork.Task task = work.begin(ControlGrpc.getVerifyMethod())) {
+      task.step("reads the rows", () -> 3, () -> 4);
+      return task.await(new CompletableFuture<>());
+    }
+  }
 
   /** Adds an entry to the conflict log. */
   public void conflict(long id, String text) {

@@ -9,10 +9,12 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.marmot.node.reference.SourceTree;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.RunningWork;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -29,6 +31,10 @@ class OpenApiReferenceTest {
   private static final Pattern FIELD =
       Pattern.compile("(?m)^  (?:repeated )?\\w+ (\\w+) = \\d+;  // (.*)$");
   private static final Pattern MESSAGE = Pattern.compile("(?s)message (\\w+) \\{(.*?)\\n}");
+
+  private static final String JSON = "application/json";
+  private static final JsonObject TEXT = JsonObject.of("type", "string");
+  private static final JsonObject NUMBER = JsonObject.of("type", "integer");
 
   private final Map<String, JsonObject> schemas = new TreeMap<>();
   private final Map<String, String> comments = comments();
@@ -62,6 +68,7 @@ class OpenApiReferenceTest {
             Objects.requireNonNull(ControlGrpc.getServiceDescriptor().getSchemaDescriptor());
     JsonObject paths = new JsonObject();
     service.getServiceDescriptor().getMethods().forEach(method -> add(method, paths));
+    addOthers(paths);
     String made =
         new JsonObject()
                 .put("openapi", "3.1.0")
@@ -85,7 +92,8 @@ class OpenApiReferenceTest {
                             new JsonObject()
                                 .put(
                                     "key",
-                                    new JsonObject().put("type", "http").put("scheme", "bearer"))))
+                                    new JsonObject().put("type", "http").put("scheme", "bearer"))
+                                .put("user", JsonObject.of("type", "http", "scheme", "basic"))))
                 .encodePrettily()
             + "\n";
     if (Boolean.getBoolean("reference.write")) {
@@ -110,22 +118,95 @@ class OpenApiReferenceTest {
               .put("description", comment(field))
               .put("schema", parameter(field)));
     }
+    JsonObject done = content("Done.", JSON, reference(method.getOutputType()));
+    String path = rule.hasGet() ? rule.getGet() : rule.getPost();
     JsonObject call =
-        new JsonObject()
-            .put("operationId", method.getName())
-            .put("summary", comments.getOrDefault(method.getName(), ""))
-            .put("parameters", parameters)
-            .put("security", new JsonArray().add(new JsonObject().put("key", new JsonArray())))
-            .put(
-                "responses",
-                new JsonObject()
-                    .put(
-                        "200",
-                        content("Done.", "application/json", reference(method.getOutputType())))
-                    .put("default", content("A problem.", "application/problem+json", problem())));
-    paths.put(
-        rule.hasGet() ? rule.getGet() : rule.getPost(),
-        new JsonObject().put(rule.hasGet() ? "get" : "post", call));
+        call(path, method.getName(), comments.getOrDefault(method.getName(), ""), parameters, done);
+    if (rule.hasPost()) {
+      call.getJsonObject("responses").put("202", content("Begun.", JSON, job()));
+    }
+    paths.put(path, JsonObject.of(rule.hasGet() ? "get" : "post", call));
+  }
+
+  private JsonObject call(
+      String path, String name, String summary, JsonArray parameters, JsonObject done) {
+    JsonArray role = JsonArray.of(Permissions.needed(path).toString());
+    return new JsonObject()
+        .put("operationId", name)
+        .put("summary", summary)
+        .put("parameters", parameters)
+        .put(
+            "security",
+            JsonArray.of(JsonObject.of("key", JsonArray.of()), JsonObject.of("user", role)))
+        .put(
+            "responses",
+            JsonObject.of(
+                "200",
+                done,
+                "default",
+                content("A problem.", "application/problem+json", problem())));
+  }
+
+  /** What only HTTP has. */
+  private void addOthers(JsonObject paths) {
+    record Other(
+        String verb, String path, String name, String summary, String type, JsonObject schema) {}
+    JsonObject session = object(JsonObject.of("user", TEXT, "role", TEXT, "csrfToken", TEXT));
+    JsonObject jobs =
+        JsonObject.of(
+            "anyOf",
+            JsonArray.of(
+                job(),
+                object(JsonObject.of("jobs", JsonObject.of("type", "array", "items", job())))));
+    for (Other other :
+        List.of(
+            new Other("get", "jobs", "Jobs", "One job, or without id the last 100.", JSON, jobs),
+            new Other("post", "jobs/cancel", "CancelJob", "Ends a job soon.", JSON, job()),
+            new Other("get", "session", "Session", "Who asks.", JSON, session),
+            new Other("get", "stream", "Stream", "Status and events.", "text/event-stream", TEXT),
+            new Other(
+                "get",
+                "snapshot",
+                "Download",
+                "A backup.",
+                "application/vnd.sqlite3",
+                JsonObject.of()))) {
+      String path = "/api/v1/" + other.path();
+      JsonArray id =
+          path.contains("jobs")
+              ? JsonArray.of(JsonObject.of("name", "id", "in", "query", "schema", NUMBER))
+              : JsonArray.of();
+      paths.put(
+          path,
+          JsonObject.of(
+              other.verb(),
+              call(
+                  path,
+                  other.name(),
+                  other.summary(),
+                  id,
+                  content("Done.", other.type(), other.schema()))));
+    }
+  }
+
+  private JsonObject job() {
+    schemas.put(
+        "Job",
+        object(
+            new JsonObject()
+                .put("id", NUMBER)
+                .put("what", TEXT)
+                .put("state", JsonObject.of("enum", JsonArray.of("RUNNING", "DONE", "FAILED")))
+                .put("startedMillis", NUMBER)
+                .put("endedMillis", NUMBER)
+                .put("progress", reference(RunningWork.getDescriptor()))
+                .put("result", object(JsonObject.of()))
+                .put("problem", problem())));
+    return JsonObject.of("$ref", "#/components/schemas/Job");
+  }
+
+  private static JsonObject object(JsonObject properties) {
+    return JsonObject.of("type", "object", "properties", properties);
   }
 
   private static JsonObject content(String words, String type, JsonObject schema) {
@@ -135,18 +216,9 @@ class OpenApiReferenceTest {
   }
 
   private JsonObject problem() {
-    JsonObject text = new JsonObject().put("type", "string");
     schemas.put(
         "Problem",
-        new JsonObject()
-            .put("type", "object")
-            .put(
-                "properties",
-                new JsonObject()
-                    .put("title", text)
-                    .put("status", new JsonObject().put("type", "integer"))
-                    .put("detail", text)
-                    .put("kind", text)));
+        object(JsonObject.of("title", TEXT, "status", NUMBER, "detail", TEXT, "kind", TEXT)));
     return new JsonObject().put("$ref", "#/components/schemas/Problem");
   }
 

@@ -54,7 +54,8 @@ class PageTest {
   }
 
   private String login() throws Exception {
-    HttpResponse<String> answer = send(request("/login").POST(BodyPublishers.ofString(KEY)));
+    HttpResponse<String> answer =
+        send(request("/login").header("Authorization", KEY).POST(BodyPublishers.noBody()));
     assertThat(answer.statusCode()).isEqualTo(204);
     String cookie = answer.headers().firstValue("Set-Cookie").orElseThrow();
     assertThat(cookie).contains("HTTPOnly", "SameSite=Strict");
@@ -82,7 +83,14 @@ class PageTest {
     HttpRequest.Builder retry =
         request("/api/v1/retry").POST(BodyPublishers.noBody()).header("Cookie", cookie);
     assertThat(send(retry).statusCode()).as("another site").isEqualTo(401);
-    assertThat(send(retry.header("X-Marmot-Page", "1")).statusCode()).isEqualTo(200);
+    assertThat(send(retry.copy().header("X-CSRF-Token", "guess")).statusCode()).isEqualTo(401);
+    String token =
+        new JsonObject(send(request("/api/v1/session").header("Cookie", cookie)).body())
+            .getString("csrfToken");
+    assertThat(send(retry.header("X-CSRF-Token", token)).statusCode()).isEqualTo(200);
+    assertThat(send(retry.copy().uri(URI.create("http://" + address + "/logout"))).statusCode())
+        .isEqualTo(204);
+    assertThat(send(retry).statusCode()).as("logged out").isEqualTo(401);
   }
 
   @Test
@@ -105,6 +113,30 @@ class PageTest {
               assertThat(now.getString("state")).isEqualTo("DONE");
               assertThat(now.getJsonObject("result").getLong("position")).isEqualTo(12);
             });
+  }
+
+  @Test
+  void longWork_saysHowFarItIs_andCanBeCancelled() throws Exception {
+    HttpRequest.Builder verify =
+        request("/api/v1/verify")
+            .POST(BodyPublishers.noBody())
+            .header("Authorization", KEY)
+            .header("Prefer", "respond-async");
+    String place = send(verify).headers().firstValue("Location").orElseThrow();
+    HttpRequest.Builder job = request(place).header("Authorization", KEY);
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(send(job).body()).contains("RUNNING", "\"done\" : 3", "\"total\" : 4"));
+    assertThat(
+            send(request(place.replace("?", "/cancel?"))
+                    .header("Authorization", KEY)
+                    .POST(BodyPublishers.noBody()))
+                .statusCode())
+        .isEqualTo(200);
+    await()
+        .untilAsserted(
+            () -> assertThat(send(job).body()).contains("FAILED", "Verify was cancelled"));
   }
 
   @Test

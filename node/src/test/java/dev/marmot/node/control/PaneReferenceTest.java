@@ -34,13 +34,14 @@ class PaneReferenceTest {
     ReferencePage.of("pane.md")
         .hasPart(
             "calls",
-            "| gRPC | HTTP | what it does |\n| --- | --- | --- |\n"
+            "| gRPC | HTTP | role | what it does |\n| --- | --- | --- | --- |\n"
                 + service.getServiceDescriptor().getMethods().stream()
                     .map(
                         rpc ->
                             ReferencePage.row(
                                 "`" + rpc.getName() + "`",
                                 http(rpc),
+                                Permissions.needed(rpc.getName()).toString(),
                                 comments.getOrDefault(rpc.getName(), "")))
                     .collect(Collectors.joining("\n")));
   }

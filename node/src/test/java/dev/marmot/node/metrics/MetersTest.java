@@ -6,6 +6,7 @@ import dev.marmot.node.reference.ReferencePage;
 import dev.marmot.node.replication.Timings.Step;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.proto.v1.CertificateStatus;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.ShardStatus;
 import dev.marmot.proto.v1.ShardsReply;
@@ -29,6 +30,7 @@ class MetersTest {
           .setReady(true)
           .setPositionIndex(41)
           .setAppliedRows(7)
+          .addCertificates(CertificateStatus.newBuilder().setOption("tls-cert"))
           .addMembers(MemberStatus.newBuilder().setNode(1))
           .addMembers(MemberStatus.newBuilder().setNode(2).setReachable(true).setPosition(40))
           .build();

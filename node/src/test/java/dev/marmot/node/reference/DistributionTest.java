@@ -35,15 +35,14 @@ class DistributionTest {
   }
 
   private static NodeConfig config(Map<String, String> environment, Map<String, String> options) {
-    Set<String> names = Set.of("node-id", "db-path", "bootstrap", "bind-pane");
+    Set<String> names = Set.of("node-id", "db-path", "bootstrap", "bind-pane", "insecure");
     return NodeConfigLoader.load(
         Settings.of(options, environment, Map.of(), "", names).values(), environment);
   }
 
   @Test
   void composition_startsNodesThatKnowEachOther() {
-    Map<String, Object> services =
-        map(map(load("compose.yaml").iterator().next()).get("services"));
+    Map<String, Object> services = map(map(load("compose.yaml").iterator().next()).get("services"));
     assertThat(services).hasSize(3);
     services.forEach(
         (name, service) -> {
@@ -67,7 +66,7 @@ class DistributionTest {
     Map<String, Object> marmot = map(list(pod.get("containers")).get(1));
     Map<String, String> environment = new HashMap<>();
     for (Object variable : list(marmot.get("env"))) {
-      Object value = map(variable).getOrDefault("value", "secret");
+      Object value = map(variable).getOrDefault("value", "a-secret-of-the-cluster-that-is-long");
       environment.put(String.valueOf(map(variable).get("name")), String.valueOf(value));
     }
     NodeConfig config = config(environment, Map.of("node-id", "2"));

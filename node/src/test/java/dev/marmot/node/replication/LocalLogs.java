@@ -26,6 +26,9 @@ public final class LocalLogs implements OrderedLogs {
   /** What they were told to begin with. */
   public final List<Floor> raised = new CopyOnWriteArrayList<>();
 
+  /** From now on nothing is committed, as without a quorum. */
+  public volatile boolean cutOff;
+
   public LocalLogs(Listener listener) {
     this.listener = listener;
   }
@@ -46,6 +49,9 @@ public final class LocalLogs implements OrderedLogs {
 
   @Override
   public CompletionStage<LogPosition> propose(LogId log, ByteString entry) {
+    if (cutOff) {
+      return new CompletableFuture<>();
+    }
     LogPosition position;
     synchronized (this) {
       entries(log).add(entry);

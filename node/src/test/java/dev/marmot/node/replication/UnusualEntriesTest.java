@@ -3,21 +3,29 @@ package dev.marmot.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
+import dev.marmot.node.Mutations;
 import dev.marmot.node.replication.apply.Plan;
 import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.apply.Planner;
 import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolViolation;
+import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.Chunk;
+import dev.marmot.proto.v1.ObjectDefinition;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.ShardEntry;
+import dev.marmot.proto.v1.TableRows;
+import dev.marmot.proto.v1.Value;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
@@ -25,6 +33,8 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +44,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Entries that are none, that cannot be had just now, or that somebody else still needs. */
 final class UnusualEntriesTest {
@@ -132,7 +144,7 @@ final class UnusualEntriesTest {
     assertThat(entries.subList(3, 5))
         .allMatch(entry -> ((Action.Apply) entry.actions().get(0)).changes().rows().isEmpty());
     assertThat(chunks.unreadable().warning().orElseThrow())
-        .startsWith("6 entries of the raft logs cannot be read")
+        .startsWith("7 entries of the raft logs cannot be read")
         .contains("entry 3 of order log");
   }
 
@@ -187,5 +199,106 @@ final class UnusualEntriesTest {
       settled.set(true);
     }
     assertThat(chunks.open()).as("nobody holds it any more").isZero();
+  }
+
+  private static ChangeSetRows rows() {
+    Row.Builder row =
+        Row.newBuilder()
+            .addKey(Value.newBuilder().setInteger(7))
+            .addValues(Value.newBuilder().setText(ByteString.copyFromUtf8("seven")));
+    return ChangeSetRows.newBuilder()
+        .addTables(
+            TableRows.newBuilder()
+                .setTable("t")
+                .addKeyColumns("k")
+                .addColumns("v")
+                .setId(5)
+                .addColumnIds(1)
+                .addColumnIds(2)
+                .addRows(row)
+                .addRows(row))
+        .build();
+  }
+
+  private static ByteString frame(byte[] raw) {
+    return ByteString.copyFrom(Zstd.compress(raw));
+  }
+
+  private List<Action> actions(ByteString entry, ChunkIndex chunks) {
+    logs.order.clear();
+    logs.order.add(new OrderedLogs.Entry(1, entry));
+    return plan(chunks).map(plan -> plan.entries().get(0).actions()).orElse(List.of());
+  }
+
+  private static ByteString view(String sql) {
+    OrderItem.Builder item = OrderItem.newBuilder();
+    item.getRecordBuilder()
+        .setId(new ChangeSetId(2, 1, 1).toWire())
+        .setInlineRows(frame(rows().toByteArray()))
+        .addSchemaBuilder()
+        .addStepsBuilder()
+        .getObjectBuilder()
+        .setKind(ObjectDefinition.Kind.VIEW)
+        .setName("v")
+        .setSql(sql);
+    return EntryBuilder.order(List.of(item.build()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "VACUUM INTO 'stolen'",
+        "ATTACH 'other' AS other",
+        "backup to stolen",
+        "SELECT load_extension('x')",
+        "PRAGMA writable_schema=ON",
+        "CREATE TABLE v AS SELECT 1",
+        "CREATE TEMP VIEW v AS SELECT 1",
+        "CREATE VIEW temp.v AS SELECT 1",
+        "CREATE VIEW __MARMOT_state AS SELECT 1",
+        "/* CREATE VIEW v AS */ DELETE FROM t",
+        ""
+      })
+  void schemaChangeThatIsAnotherStatement_hasNoEffect_andIsCounted(String sql) {
+    ChunkIndex chunks = chunks(() -> START);
+    assertThat(actions(view("CREATE VIEW v AS SELECT 1"), chunks)).hasSize(1);
+    assertThat(actions(view(sql), chunks)).isEmpty();
+    assertThat(chunks.unreadable().count()).isOne();
+  }
+
+  @Test
+  void damagedRecordsAndRows_areReadOrPassedOver_orStopThisNodeWithAReason() throws Exception {
+    ChunkIndex chunks = chunks(() -> START);
+    Mutations.of(
+        view("CREATE VIEW v AS SELECT 1").toByteArray(),
+        ProtocolViolation.class,
+        input -> actions(ByteString.copyFrom(input), chunks));
+    Mutations.of(
+        rows().toByteArray(),
+        ProtocolViolation.class,
+        input -> actions(record(2, 1, 0, frame(input)), chunks));
+  }
+
+  @Test
+  void damagedChunks_neverBecomeOtherRows() throws Exception {
+    ByteString frame = frame(rows().toByteArray());
+    List<RowImage> good = ChangeSetCodec.decode(frame.toByteArray());
+    ShardEntry.Builder shard = ShardEntry.parseFrom(chunk(0, 1)).toBuilder();
+    shard.getChunksBuilder(0).setRows(frame);
+    OrderLogEntry.Builder order =
+        OrderLogEntry.parseFrom(record(2, 1, 1, ByteString.EMPTY)).toBuilder();
+    order.getItemsBuilder(0).getRecordBuilder().setChecksum(Checksum.of(List.of(frame)));
+    Mutations.of(
+        shard.build().toByteArray(),
+        ProtocolViolation.class,
+        input -> {
+          ChunkIndex chunks = chunks(() -> START);
+          logs.shard = new OrderedLogs.Entry(1, ByteString.copyFrom(input));
+          chunks.committed(SHARD, new LogPosition(1, 0), ByteString.copyFrom(input));
+          for (Action action : actions(order.build().toByteString(), chunks)) {
+            assertThat(((Action.Apply) action).changes().rows())
+                .isEqualTo(chunks.unreadable().count() == 0 ? good : List.of());
+          }
+        });
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.LongWork;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -16,6 +18,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +43,12 @@ class RoundTest {
   @Test
   void withoutQuorum_nothingIsEqual_andItIsUnavailable() {
     List<Fence> fences = new ArrayList<>();
-    try (Round round = new Round(silent(), new NodeId(1))) {
+    try (Round round =
+        new Round(
+            silent(),
+            new NodeId(1),
+            new LongWork().begin(ControlGrpc.getVerifyMethod()),
+            id -> Optional.empty())) {
       ControlException thrown =
           catchThrowableOfType(
               ControlException.class, () -> round.compare(fences::add, Duration.ofMillis(10)));

@@ -4,9 +4,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
 
 /**
  * Writes small files whole: after a crash or a power loss a file has the old or the new content.
@@ -15,7 +20,10 @@ import java.nio.file.StandardOpenOption;
 public final class DurableFile {
   private DurableFile() {}
 
-  /** Replaces the file, and makes its directory if need be; returns when the content is on disk. */
+  /**
+   * Replaces the file, and makes its directory if need be; returns when the content is on disk. A
+   * new file is for this user alone; one that is there stays whose it is.
+   */
   public static void write(Path file, byte[] content) throws IOException {
     Path directory = file.toAbsolutePath().getParent();
     if (directory == null) {
@@ -23,12 +31,15 @@ public final class DurableFile {
     }
     Files.createDirectories(directory);
     Path temporary = directory.resolve(file.getFileName() + ".tmp");
+    Files.deleteIfExists(temporary);
     try (FileChannel channel =
         FileChannel.open(
             temporary,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
+            Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+      if (Files.exists(file)) {
+        giveAccessOf(file, temporary);
+      }
       ByteBuffer bytes = ByteBuffer.wrap(content);
       while (bytes.hasRemaining()) {
         channel.write(bytes);
@@ -39,6 +50,21 @@ public final class DurableFile {
         temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
+    }
+  }
+
+  /** Else a service could not read any more what root has changed for it. */
+  private static void giveAccessOf(Path file, Path next) throws IOException {
+    PosixFileAttributes before = Files.readAttributes(file, PosixFileAttributes.class);
+    PosixFileAttributeView view =
+        Files.getFileAttributeView(next, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+    PosixFileAttributes now = view.readAttributes();
+    if (now.owner().getName().equals("root")) { // nobody else may give a file away
+      view.setOwner(before.owner());
+      view.setGroup(before.group());
+    }
+    if (view.readAttributes().group().equals(before.group())) {
+      view.setPermissions(before.permissions());
     }
   }
 }

@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.server.RaftServer;
@@ -46,7 +47,7 @@ final class LogKeeper {
    * @param active number of shards in use
    * @param stuck how long Ratis may leave an answered question about a floor
    */
-  record Limits(Retention retention, IntSupplier active, Duration stuck) {}
+  record Limits(Supplier<Retention> retention, IntSupplier active, Duration stuck) {}
 
   LogKeeper(
       RaftNames groups,
@@ -95,7 +96,7 @@ final class LogKeeper {
   private void look(LogCopy copy) throws IOException {
     LogStateMachine machine = copy.machine();
     boolean retired = copy.log().number() > limits.active().getAsInt();
-    copy.floor().retain(retired ? NOTHING : limits.retention());
+    copy.floor().retain(retired ? NOTHING : limits.retention().get());
     String end = copy.end();
     if (end != null) {
       reopening.reopen(copy, end);

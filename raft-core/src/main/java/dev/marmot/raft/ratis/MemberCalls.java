@@ -11,6 +11,7 @@ import dev.marmot.proto.v1.LeadingRequest;
 import dev.marmot.proto.v1.PrepareRequest;
 import dev.marmot.proto.v1.RaftState;
 import dev.marmot.proto.v1.RemovedNotice;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
@@ -57,7 +58,8 @@ public final class MemberCalls {
   static final PeerMethod<RemovedNotice, Empty> REMOVED =
       new PeerMethod<>("removed", RemovedNotice.parser(), Empty.parser());
   static final PeerMethod<LeadingRequest, LeadingReply> LEADING =
-      new PeerMethod<>("leading", LeadingRequest.parser(), LeadingReply.parser());
+      new PeerMethod<>(
+          "leading", LeadingRequest.parser(), LeadingReply.parser(), Audience.FORMER_MEMBERS);
   static final PeerMethod<ActivateRequest, AliveReply> ACTIVATE =
       new PeerMethod<>("activate", ActivateRequest.parser(), AliveReply.parser());
 
@@ -154,6 +156,7 @@ public final class MemberCalls {
   }
 
   private AliveReply prepare(PrepareRequest request) throws IOException {
+    checkShards(request.getShards());
     boolean member = state.state().getMember();
     // A node that waits to be added must not know members: it would stand for election.
     List<RaftPeer> with = member ? members.peers(LogId.ORDER) : List.of();
@@ -170,11 +173,18 @@ public final class MemberCalls {
   }
 
   private void activate(int shards, long version) throws IOException {
+    checkShards(shards);
     RaftState before = state.state();
     if (version > before.getShardsVersion()
         || (!before.getMember() && version == before.getShardsVersion())) {
       state.change(builder -> builder.setShards(shards).setShardsVersion(version));
       logger.atInfo().addKeyValue("shards", shards).log("number of active shards changed");
+    }
+  }
+
+  private static void checkShards(int shards) {
+    if (shards < 1 || shards > RaftNames.MAX_SHARDS) {
+      throw new IllegalArgumentException("no cluster has " + shards + " shards");
     }
   }
 

@@ -105,7 +105,7 @@ final class RaftAssembly {
     RemovalSignal removed = new RemovalSignal(options.self(), state, failures);
     RemovalCheck removal = new RemovalCheck(self, peers, removed, worker);
     LogCopies copies = copies(removal, peers, worker);
-    Map<String, PeerHandler> handlers = new ConcurrentHashMap<>();
+    Map<String, PeerHandler> handlers = new ConcurrentHashMap<>(options.handlers());
     RaftServer server = server(directory, state, founders, copies, handlers);
     copies.serve(server);
     Members members = new Members(options.members(), self, copies);
@@ -155,7 +155,7 @@ final class RaftAssembly {
 
   private LogCopies copies(RemovalCheck removal, Peers peers, ScheduledThreadPoolExecutor worker) {
     return new LogCopies(
-        new LogCopies.Identity(options.self(), groups, options.retention(), room),
+        new LogCopies.Identity(options.self(), groups, options.retention().get(), room),
         listener,
         failures,
         removal,
@@ -216,7 +216,7 @@ final class RaftAssembly {
   }
 
   private PeerService service(Map<String, PeerHandler> handlers) {
-    return new PeerService(options.cluster(), options.self(), options.handlers(), handlers);
+    return new PeerService(options.identity(), handlers);
   }
 
   private ScheduledThreadPoolExecutor newThread(String job) {

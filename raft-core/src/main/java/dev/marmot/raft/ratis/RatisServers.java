@@ -38,7 +38,7 @@ final class RatisServers {
     checkOwnFileWriter();
     RaftTransport.Port port =
         new RaftTransport.Port(
-            options.cluster(),
+            options.identity(),
             options.bindHost(),
             options.bindPort(),
             service,

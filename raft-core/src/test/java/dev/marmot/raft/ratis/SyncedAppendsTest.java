@@ -133,7 +133,8 @@ final class SyncedAppendsTest {
       cluster.start(1);
       RaftNames groups = new RaftNames("test");
       ScheduledExecutorService timer = JobThread.open("test");
-      try (PeerLink leader = new PeerLink("test", cluster.member(1), timer)) {
+      try (PeerLink leader =
+          new PeerLink(cluster.options(2).identity(), cluster.member(1), timer)) {
         AppendEntriesRequestProto heartbeat = request(groups);
         assertThat(send(leader, heartbeat)).isEqualTo("SUCCESS");
 

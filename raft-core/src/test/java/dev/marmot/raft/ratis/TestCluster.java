@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
@@ -16,6 +17,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.Retention;
+import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -168,9 +170,10 @@ final class TestCluster implements AutoCloseable {
         ports.getOrDefault(self.id(), self.port()),
         directory.resolve(directories.getOrDefault(self.id(), self.id().toString())),
         shards,
-        Map.of("echo", echo, "silence", silence),
-        retention,
-        false);
+        Map.of("echo", echo.to(Audience.ANYBODY), "silence", silence),
+        () -> retention,
+        false,
+        Trust.NONE);
   }
 
   void start(int... ids) throws IOException {
@@ -196,7 +199,8 @@ final class TestCluster implements AutoCloseable {
             all.shards(),
             all.handlers(),
             all.retention(),
-            true);
+            true,
+            all.trust());
     start(some);
   }
 
@@ -213,7 +217,8 @@ final class TestCluster implements AutoCloseable {
         all.shards(),
         all.handlers(),
         all.retention(),
-        false);
+        false,
+        all.trust());
   }
 
   /** Where Raft of a node believes to reach the members of a log. */

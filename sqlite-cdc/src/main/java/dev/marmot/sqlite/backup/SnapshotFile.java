@@ -6,6 +6,7 @@ import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -53,7 +54,7 @@ public final class SnapshotFile {
         next,
         () -> {
           refuseExisting(what, target, replace);
-          Files.copy(snapshot.path(), next);
+          PrivateFiles.copy(snapshot.path(), next);
           long held = count(next, "__marmot_held");
           long unsent = count(next, "__marmot_held_back");
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
@@ -232,7 +233,8 @@ public final class SnapshotFile {
                       + ", which SQLite would take for the new file's; move it away");
             }
           }
-          Files.copy(file, next);
+          PrivateFiles.copy(file, next);
+          PrivateFiles.shareAsItsDirectory(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
           appear(next, target, false);
           return info;

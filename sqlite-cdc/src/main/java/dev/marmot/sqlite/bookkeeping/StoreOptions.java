@@ -8,13 +8,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.IntSupplier;
 
 /**
  * How a store works on its file. Immutable.
  *
  * @param name begins the names of the store's threads
  * @param excluded tables that do not replicate; the same on all nodes
- * @param conflictRows most rows of the conflict log; the oldest go
+ * @param conflictRows most rows of the conflict log, which may change; the oldest go
  * @param poll how often the file is looked at when the file system reports no change
  * @param clock tells the time that held rows and conflicts bear
  * @param staging directory in which snapshots are made; empty is the directory of the file
@@ -28,7 +29,7 @@ import java.util.Optional;
 public record StoreOptions(
     String name,
     TablePatterns excluded,
-    int conflictRows,
+    IntSupplier conflictRows,
     Duration poll,
     InstantSource clock,
     Optional<Path> staging,
@@ -46,9 +47,11 @@ public record StoreOptions(
   public static final int DEFAULT_MAX_ROW_BYTES = 8 << 20;
 
   public StoreOptions {
-    if (conflictRows < 1) {
+    if (conflictRows.getAsInt() < 1) {
       throw new IllegalArgumentException(
-          "cannot keep " + conflictRows + " rows of conflicts: at least one is needed; set more");
+          "cannot keep "
+              + conflictRows.getAsInt()
+              + " rows of conflicts: at least one is needed; set more");
     }
   }
 
@@ -58,7 +61,7 @@ public record StoreOptions(
     this(
         name,
         excluded,
-        conflictRows,
+        () -> conflictRows,
         poll,
         clock,
         Optional.empty(),
@@ -134,6 +137,12 @@ public record StoreOptions(
   public StoreOptions withKeepBoth(boolean both) {
     return new StoreOptions(
         name, excluded, conflictRows, poll, clock, staging, maxRowBytes, keysOf, both, schema);
+  }
+
+  /** The same with another size of the conflict log. */
+  public StoreOptions withConflictRows(IntSupplier most) {
+    return new StoreOptions(
+        name, excluded, most, poll, clock, staging, maxRowBytes, keysOf, keepBoth, schema);
   }
 
   /** Reads schemas as the store has to see them. */

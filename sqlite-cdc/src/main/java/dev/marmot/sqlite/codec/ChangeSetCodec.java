@@ -79,13 +79,14 @@ public final class ChangeSetCodec {
    *
    * @throws CodecException when the bytes are no such frame, or claim more than {@link
    *     #MAX_RAW_BYTES}
+   * @throws IllegalStateException when this process has too little memory for them
    */
   public static List<RowImage> decode(byte[] frame) {
     return decode(frame, MAX_RAW_BYTES);
   }
 
   static List<RowImage> decode(byte[] frame, int maxRawBytes) {
-    long claimed = Zstd.getFrameContentSize(frame);
+    long claimed = frame.length == 0 ? -1 : Zstd.getFrameContentSize(frame);
     if (claimed < 0 || claimed > maxRawBytes) {
       throw new CodecException(
           "cannot decode rows: the frame of "
@@ -97,6 +98,9 @@ public final class ChangeSetCodec {
               + " are allowed; it is damaged or from a newer version");
     }
     try {
+      if (claimed > 2 * Slicer.PIECE_BYTES) {
+        FrameSize.checkRoom(FrameSize.of(frame, (int) claimed));
+      }
       // The values are cut out of these bytes once, when they become values of rows.
       CodedInputStream raw = CodedInputStream.newInstance(Zstd.decompress(frame, (int) claimed));
       raw.enableAliasing(true);
@@ -172,6 +176,11 @@ public final class ChangeSetCodec {
   }
 
   private static Ids ids(TableRows table) {
+    int named = table.getKeyColumnsCount() + table.getColumnsCount();
+    if (table.getColumnIdsCount() != 0 && table.getColumnIdsCount() != named) {
+      throw new CodecException(
+          "cannot decode rows: %d columns have %d ids".formatted(named, table.getColumnIdsCount()));
+    }
     return table.getId() == 0 ? Ids.OF_NAMES : new Ids(table.getId(), table.getColumnIdsList());
   }
 

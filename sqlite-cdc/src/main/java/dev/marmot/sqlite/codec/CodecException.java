@@ -7,7 +7,7 @@ package dev.marmot.sqlite.codec;
 public final class CodecException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  CodecException(String message) {
+  public CodecException(String message) {
     super(message);
   }
 

@@ -52,6 +52,7 @@ public final class SchemaCodec {
       throw new CodecException(
           "cannot decode a schema: the " + bytes.length + " bytes are damaged", e);
     }
+    refuseUnless(CreateText.onlyCreates(state));
     Map<Long, MigratedTable> tables = new LinkedHashMap<>();
     state.getTablesList().forEach(table -> tables.put(table.getId(), table(table)));
     return new FileSchema(
@@ -89,11 +90,19 @@ public final class SchemaCodec {
 
   /** Reads it back. Throws {@link CodecException} when a newer version wrote it. */
   public static SchemaChange decode(SchemaPart part) {
+    refuseUnless(CreateText.onlyCreates(part));
     return new SchemaChange(
         part.getId(),
         part.getBase(),
         part.getSeen(),
         part.getStepsList().stream().map(SchemaCodec::step).toList());
+  }
+
+  private static void refuseUnless(boolean onlyCreates) {
+    if (!onlyCreates) {
+      throw new CodecException(
+          "cannot decode a schema: a text of it is no CREATE statement; find out who sent it");
+    }
   }
 
   private static SchemaStep step(Step step) {

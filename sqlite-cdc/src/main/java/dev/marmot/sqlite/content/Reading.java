@@ -8,6 +8,7 @@ import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.kept.ParkedRows;
 import dev.marmot.sqlite.schema.CanonicalKey;
@@ -28,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -42,6 +44,10 @@ import java.util.function.LongPredicate;
  */
 public final class Reading implements AutoCloseable {
   private static final Duration LOCK_WAIT = Duration.ofMillis(250);
+
+  private final AtomicLong hashedRows = new AtomicLong();
+  private volatile long allRows;
+  private volatile boolean abandoned;
 
   private final Connection connection;
   private final ReplicaState state;
@@ -130,6 +136,8 @@ public final class Reading implements AutoCloseable {
         "hash the tables",
         () -> {
           Map<String, TableHash> hashes = new HashMap<>();
+          hashedRows.set(0);
+          allRows = count();
           for (TableSchema table : schema.tables().values()) {
             // Without hooks nobody knows yet what of it is pending.
             if (table.id() > 0) {
@@ -140,11 +148,38 @@ public final class Reading implements AutoCloseable {
         });
   }
 
+  private long count() throws SQLException {
+    long rows = 0;
+    for (TableSchema table : schema.tables().values()) {
+      rows += Statements.number(connection, "SELECT count(*) FROM main." + Sql.quote(table.name()));
+    }
+    return rows;
+  }
+
+  /** How far {@link #hashes} is; any thread may ask. */
+  public long hashedRows() {
+    return hashedRows.get();
+  }
+
+  /** How many rows {@link #hashes} has to read, about; 0 before it knows. Any thread may ask. */
+  public long allRows() {
+    return allRows;
+  }
+
+  /** Has {@link #hashes} fail soon; any thread may. */
+  public void abandon() {
+    abandoned = true;
+  }
+
   private TableHash hash(TableSchema table, Set<Long> without) throws SQLException {
     TableHash.Sum sum = new TableHash.Sum(TableHashes.BUCKETS);
     each(
         table,
         (image, hash) -> {
+          if (abandoned) {
+            throw new IllegalStateException("cannot compare: the comparison was given up");
+          }
+          hashedRows.incrementAndGet();
           if (!without.contains(image.keyHash())) {
             sum.add(TableHashes.bucket(image.keyHash()), hash);
           }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 
 /** Images that lost against a concurrent write. Confined to the thread of its connection. */
@@ -30,7 +31,7 @@ public final class ConflictLog implements AutoCloseable {
           + " WHERE position=?1 AND tbl=?2 AND k=?3 AND reason=?4 AND losing_origin=?5";
 
   private final InstantSource clock;
-  private final int most;
+  private final IntSupplier most;
   private final Query add;
   private final Query trim;
   private final Query count;
@@ -39,7 +40,7 @@ public final class ConflictLog implements AutoCloseable {
   /**
    * @param most entries that are kept
    */
-  ConflictLog(Connection connection, InstantSource clock, int most) throws SQLException {
+  ConflictLog(Connection connection, InstantSource clock, IntSupplier most) throws SQLException {
     this.clock = clock;
     this.most = most;
     add =
@@ -169,8 +170,8 @@ public final class ConflictLog implements AutoCloseable {
 
   /** Keeps the log within its bound: the entries of the lowest positions go. */
   public void trim() throws SQLException {
-    if (grown && count.number(0) > most) {
-      trim.bind(1, most).update();
+    if (grown && count.number(0) > most.getAsInt()) {
+      trim.bind(1, most.getAsInt()).update();
     }
   }
 

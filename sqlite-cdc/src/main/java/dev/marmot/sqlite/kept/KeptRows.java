@@ -5,6 +5,7 @@ import dev.marmot.sqlite.db.Query;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.InstantSource;
+import java.util.function.IntSupplier;
 
 /**
  * What is kept beside the tables of the application, as one write connection sees it. Confined to
@@ -24,7 +25,7 @@ public final class KeptRows implements AutoCloseable {
   /**
    * @param conflictRows entries that the conflict log keeps
    */
-  public KeptRows(Connection connection, InstantSource clock, int conflictRows)
+  public KeptRows(Connection connection, InstantSource clock, IntSupplier conflictRows)
       throws SQLException {
     parked = new ParkedRows(connection);
     held = new HeldRows(connection, clock);

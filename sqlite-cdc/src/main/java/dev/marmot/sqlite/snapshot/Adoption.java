@@ -1,8 +1,10 @@
 package dev.marmot.sqlite.snapshot;
 
+import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;
+import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
@@ -75,7 +77,12 @@ public final class Adoption {
       throw new SqliteReplicationException(
           "cannot keep a copy of " + database + ": there is a file " + copy + "; try again", null);
     }
-    PageCopy.copy(database, copy);
+    try {
+      PageCopy.copy(database, PrivateFiles.create(copy));
+    } catch (IOException e) {
+      throw new SqliteReplicationException(
+          "cannot keep a copy of " + database + ": " + FileFaults.advice(e), e);
+    }
     return copy;
   }
 
@@ -102,6 +109,7 @@ public final class Adoption {
       }
       try {
         Files.move(snapshot, next);
+        PrivateFiles.shareAsItsDirectory(next);
         renew(next);
         WalSync.force(next);
         setOrphansAside(target);

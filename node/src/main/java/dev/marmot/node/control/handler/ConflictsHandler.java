@@ -24,6 +24,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
 
   ConflictsReply page(ConflictsRequest request) {
     int limit = Limits.page(request.getAfter(), request.getLimit());
+    checkReason(request.getReason());
     Charset charset = store.charset();
     KeptCounts counts = store.kept().counts();
     ConflictsReply.Builder reply =
@@ -37,6 +38,9 @@ record ConflictsHandler(SqliteReplicaStore store) {
         .conflicts(
             request.getAfter(),
             logged -> {
+              if (!wanted(request, logged.conflict())) {
+                return true;
+              }
               ConflictEntry entry = entry(logged, new ColumnText(charset));
               reply.addConflicts(entry);
               losing.add(logged.conflict().losing());
@@ -51,6 +55,25 @@ record ConflictsHandler(SqliteReplicaStore store) {
           .ifPresent(row -> entry.addAllPresent(new ColumnText(charset).values(row)));
     }
     return reply.build();
+  }
+
+  private static void checkReason(String reason) {
+    List<Conflict.Reason> all = List.of(Conflict.Reason.values());
+    if (all.stream().noneMatch(known -> fits(reason, known.name()))) {
+      throw new ControlException(
+          Kind.INVALID, "reason: must be one of %s (got %s)".formatted(all, reason));
+    }
+  }
+
+  private static boolean wanted(ConflictsRequest request, Conflict conflict) {
+    return fits(request.getTable(), conflict.losing().table())
+        && fits(request.getReason(), conflict.reason().name())
+        && (request.getOrigin() == 0 || request.getOrigin() == conflict.losingOrigin());
+  }
+
+  /** An empty filter lets everything through. */
+  static boolean fits(String filter, String name) {
+    return filter.isEmpty() || filter.equalsIgnoreCase(name);
   }
 
   /** An operator wants the row that lost. */

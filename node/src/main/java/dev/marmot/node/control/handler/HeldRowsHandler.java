@@ -39,9 +39,8 @@ final class HeldRowsHandler {
     HeldReply.Builder reply = HeldReply.newBuilder().setTotal(store.kept().counts().held());
     if (request.getAfter() == 0) {
       reply.setNotSentTotal(store.heldBackRows());
-      store
-          .kept()
-          .notSent()
+      store.kept().notSent().stream()
+          .filter(row -> ConflictsHandler.fits(request.getTable(), row.key().table()))
           .forEach(row -> reply.addNotSent(notSent(row, new ColumnText(charset))));
     }
     int[] bytes = {0};
@@ -50,6 +49,9 @@ final class HeldRowsHandler {
         .held(
             request.getAfter(),
             row -> {
+              if (!ConflictsHandler.fits(request.getTable(), row.held().image().table())) {
+                return true;
+              }
               HeldEntry entry = entry(row.held(), row.sinceMillis(), new ColumnText(charset));
               reply.addRows(entry);
               bytes[0] += entry.getSerializedSize();

@@ -2,6 +2,7 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
@@ -40,7 +41,8 @@ public final class NodeControl implements ControlPlane {
       RegularVerify verifier,
       SnapshotSaver saver,
       Reset reset,
-      Meters meters) {
+      Meters meters,
+      LongWork work) {
     this.node = node;
     this.meters = meters;
     this.health = health;
@@ -66,6 +68,9 @@ public final class NodeControl implements ControlPlane {
             .on(ControlGrpc.getPositionMethod(), positions::position)
             .on(ControlGrpc.getWaitMethod(), positions::await)
             .atOnce(ControlGrpc.getEventsMethod(), EventsHandler::page)
+            .atOnce(ControlGrpc.getConfigMethod(), status::config)
+            .atOnce(ControlGrpc.getWorkMethod(), work::list)
+            .atOnce(ControlGrpc.getCancelWorkMethod(), work::cancel)
             .atOnce(ControlGrpc.getThreadsMethod(), EventsHandler::threads)
             .atOnce(ControlGrpc.getSetLogLevelMethod(), EventsHandler::level)
             .atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
@@ -108,7 +113,7 @@ public final class NodeControl implements ControlPlane {
 
   @Override
   public boolean alive() {
-    return !node.replicator().failed();
+    return !node.replicator().failed() && !node.replicator().wedged();
   }
 
   @Override

@@ -6,6 +6,8 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.start.Version;
+import dev.marmot.proto.v1.ConfigReply;
+import dev.marmot.proto.v1.ConfigRequest;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.StatusReply;
@@ -53,8 +55,18 @@ record StatusHandler(
         .setAppliedChangeSets(replicator.appliedChangeSets())
         .setAppliedRows(replicator.appliedRows())
         .setLongestApplyMillis(replicator.longestApplyMillis())
+        .setPeerSecurity(config.security().words())
+        .setRefusedEntries(replicator.refusedEntries())
         .setSplits(replicator.splits())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(health.uptimeNanos()));
+    config
+        .certificates()
+        .forEach(
+            (option, end) ->
+                reply
+                    .addCertificatesBuilder()
+                    .setOption(option)
+                    .setExpiresMillis(end.toEpochMilli()));
     for (LogStatus status : node.raft().status()) {
       reply.addLogs(log(status));
     }
@@ -62,6 +74,13 @@ record StatusHandler(
       reply.addMembers(member(member, state));
     }
     return reply.build();
+  }
+
+  ConfigReply config(ConfigRequest request) {
+    return ConfigReply.newBuilder()
+        .addAllOptions(
+            node.config().options().entrySet().stream().map(String::valueOf).sorted().toList())
+        .build();
   }
 
   /** What only the file knows; nothing when it is in doubt, which the reasons tell. */

@@ -24,6 +24,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.CodecException;
+import dev.marmot.sqlite.codec.FrameSize;
 import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,9 +42,15 @@ public final class Planner {
    */
   static final long MOST_BYTES = 4 << 20;
 
+  /** About what the objects of a row take, beside its values. */
+  private static final int ROW_BYTES = 100;
+
   private final OrderedLogs logs;
   private final ChunkIndex chunks;
   private final ProtocolRules rules;
+
+  /** Of the rows that were decoded for the plan that is being made. */
+  private long memory;
 
   public Planner(OrderedLogs logs, ChunkIndex chunks, ProtocolRules rules) {
     this.logs = logs;
@@ -57,6 +64,7 @@ public final class Planner {
    * @param maxRows an entry is added to a plan while it has fewer rows than this
    */
   public Optional<Plan> next(ReplicaState state, int maxRows) {
+    memory = 0;
     List<Plan.Entry> entries = new ArrayList<>();
     if (behindOwnFloor(state)) {
       return Optional.empty();
@@ -153,7 +161,11 @@ public final class Planner {
       }
       Record record = item.getRecord();
       ChangeSetId id = ChangeSetId.of(record.getId());
-      if (order.judge(id) != Verdict.ACCEPTED) {
+      Verdict verdict = order.judge(id);
+      if (verdict == Verdict.NOBODY) {
+        chunks.unreadable().met(LogId.ORDER, index);
+      }
+      if (verdict != Verdict.ACCEPTED) {
         continue;
       }
       Optional<List<RowImage>> rows = rows(index, id, record);
@@ -197,7 +209,7 @@ public final class Planner {
       return Optional.of(
           record.getInlineRows().isEmpty()
               ? List.of()
-              : ChangeSetCodec.decode(record.getInlineRows().toByteArray()));
+              : decode(record.getInlineRows().toByteArray()));
     }
     return chunks.read(logs, id, record.getChunks()).map(pieces -> decode(id, record, pieces));
   }
@@ -214,9 +226,20 @@ public final class Planner {
       if (!piece.getContinues()) {
         byte[] whole = frame.toByteArray();
         frame = ByteString.EMPTY;
-        rows.addAll(ChangeSetCodec.decode(whole));
+        rows.addAll(decode(whole));
       }
     }
+    if (!frame.isEmpty() && rules.keep(Rule.ALL_CHUNKS)) {
+      throw new CodecException("cannot decode change set " + id + ": its last frame has no end");
+    }
+    return rows;
+  }
+
+  /** Many small frames may stand for as much as a large one. */
+  private List<RowImage> decode(byte[] frame) {
+    List<RowImage> rows = ChangeSetCodec.decode(frame);
+    memory += Slicer.rawBytes(rows) + (long) ROW_BYTES * rows.size();
+    FrameSize.checkRoom(memory);
     return rows;
   }
 

@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import dev.marmot.proto.v1.Chunk;
+import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.codec.CreateText;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,7 +33,9 @@ public final class EntryParser {
     try {
       OrderLogEntry entry = OrderLogEntry.parseFrom(bytes);
       check(LogId.ORDER, index, entry.getFormat());
-      return entry.getFormat() < 1 ? Optional.empty() : Optional.of(entry);
+      return entry.getFormat() < 1 || !entry.getItemsList().stream().allMatch(EntryParser::possible)
+          ? Optional.empty()
+          : Optional.of(entry);
     } catch (InvalidProtocolBufferException e) {
       check(LogId.ORDER, index, formatOf(bytes));
       return Optional.empty();
@@ -51,6 +55,16 @@ public final class EntryParser {
       check(log, index, formatOf(bytes));
       return Optional.empty();
     }
+  }
+
+  private static boolean possible(OrderItem item) {
+    if (item.hasEpoch()) {
+      return item.getEpoch().getOrigin() > 0;
+    }
+    int chunks = item.getRecord().getChunks();
+    return chunks >= 0
+        && chunks <= MOST_CHUNKS
+        && item.getRecord().getSchemaList().stream().allMatch(CreateText::onlyCreates);
   }
 
   private static boolean possible(Chunk chunk) {

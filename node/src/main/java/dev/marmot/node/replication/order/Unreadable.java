@@ -30,13 +30,18 @@ public final class Unreadable {
     }
   }
 
+  /** How many there were. */
+  public int count() {
+    return places.size();
+  }
+
   /** For the operator; empty when there were none. */
   public Optional<String> warning() {
     Place newest = last;
     return newest == null
         ? Optional.empty()
         : Optional.of(
-            "%d entries of the raft logs cannot be read and are passed over, here as on every node; the newest is entry %d of %s: find out what wrote to the raft port"
+            "%d entries of the raft logs cannot be read, or are of no member, and are passed over, here as on every node; the newest is entry %d of %s: find out what wrote to the raft port"
                 .formatted(places.size(), newest.index(), newest.log()));
   }
 }

@@ -20,6 +20,9 @@ final class CallFaults {
       return NetworkFaults.unknownHost(member.host());
     }
     String what = String.valueOf(failure.getMessage());
+    if (failure instanceof DistrustException) {
+      return what;
+    }
     if (NetworkFaults.notConnected(failure)) {
       return what.contains("onnection refused")
           ? "nobody listens on port %d there (connection refused)".formatted(member.port())

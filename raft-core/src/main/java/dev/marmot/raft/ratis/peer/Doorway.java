@@ -6,7 +6,6 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftOptions;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -26,8 +25,7 @@ public final class Doorway implements AutoCloseable {
   }
 
   public static Doorway open(RaftOptions options) throws IOException {
-    PeerService service =
-        new PeerService(options.cluster(), options.self(), options.handlers(), Map.of());
+    PeerService service = new PeerService(options.identity(), options.handlers());
     PeerServer server = PeerServer.open(options.bindHost(), options.bindPort(), service);
     ScheduledExecutorService timer = JobThread.open(options.self() + "-doorway");
     return new Doorway(timer, new Peers(options, timer), server);

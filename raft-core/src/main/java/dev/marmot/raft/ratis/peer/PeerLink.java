@@ -6,7 +6,10 @@ import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerCallException.Arrival;
+import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.Trust;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,9 +45,6 @@ public final class PeerLink implements AutoCloseable {
   private static final int MAX_WAITING = 4096;
   private static final int CONNECT_MILLIS = 2000;
 
-  /** A node that is up greets at once, unless its machine is overloaded. */
-  private static final int GREETING_MILLIS = 5000;
-
   /** A node that vanished without closing its connections is noticed after this time. */
   static final int SILENCE_MILLIS = 10_000;
 
@@ -51,6 +52,7 @@ public final class PeerLink implements AutoCloseable {
   private static final long PAUSE_MILLIS = 100;
 
   private final PeerHello hello;
+  private final Trust trust;
   private final Member member;
   private final ScheduledExecutorService timer;
   private final BlockingDeque<Work> queue = new LinkedBlockingDeque<>();
@@ -59,6 +61,7 @@ public final class PeerLink implements AutoCloseable {
   private final Thread thread;
   private volatile @Nullable Wire wire;
   private volatile boolean greeted;
+  private volatile boolean distrusted;
   private volatile boolean closed;
 
   /** What the writing thread does next. */
@@ -73,13 +76,23 @@ public final class PeerLink implements AutoCloseable {
   }
 
   /** A link that connects when there is something to say. */
-  public PeerLink(String cluster, Member member, ScheduledExecutorService timer) {
+  public PeerLink(PeerIdentity caller, Member member, ScheduledExecutorService timer) {
     this.hello =
-        PeerHello.newBuilder().setCluster(cluster).setCallee(member.id().toString()).build();
+        PeerHello.newBuilder()
+            .setCluster(caller.cluster())
+            .setCaller(caller.self().value())
+            .setCallee(member.id().toString())
+            .build();
+    this.trust = caller.trust();
     this.member = member;
     this.timer = timer;
     this.thread = JobThread.daemon("to-" + member.id(), this::run);
     thread.start();
+  }
+
+  /** Whether the last connection ended because one end did not trust the other. */
+  boolean distrusted() {
+    return distrusted;
   }
 
   String address() {
@@ -156,6 +169,7 @@ public final class PeerLink implements AutoCloseable {
           write(open);
           why = "this node is closing";
         } catch (IOException e) {
+          distrusted = e instanceof DistrustException;
           why = CallFaults.reason(e, member, greeted);
         }
         wire = null;
@@ -175,10 +189,10 @@ public final class PeerLink implements AutoCloseable {
     Socket socket = new Socket();
     try {
       socket.connect(address, CONNECT_MILLIS);
-      Wire open = new Wire(socket);
-      open.patience(GREETING_MILLIS);
-      open.greet(hello);
-      var unused = open.greeted(PeerReply.parser());
+      // Who belongs to no cluster does not know which node has an address.
+      Optional<NodeId> callee =
+          hello.getCluster().isEmpty() ? Optional.empty() : Optional.of(member.id());
+      Wire open = new Handshake(socket, trust).call(hello, callee);
       open.patience(SILENCE_MILLIS);
       return open;
     } catch (IOException | RuntimeException e) {

@@ -4,9 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.PeerHello;
 import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.Trust;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,74 +20,80 @@ import org.slf4j.LoggerFactory;
 public final class PeerService {
   private static final Logger log = LoggerFactory.getLogger(PeerService.class);
 
-  private final String cluster;
-  private final NodeId self;
-  private final Map<String, PeerHandler> open;
-  private final Map<String, PeerHandler> membersOnly;
-  private volatile Map<String, PeerHandler> direct = Map.of();
+  private final PeerIdentity identity;
+  private final Map<String, PeerHandler> handlers;
+  private volatile Map<String, Direct> direct = Map.of();
+
+  /** A method that is told who calls. */
+  @FunctionalInterface
+  public interface Direct {
+    /** Who answers this caller; it is empty where nothing is proved and an old version calls. */
+    PeerHandler from(Optional<NodeId> caller);
+  }
 
   /**
    * A service.
    *
-   * @param open methods that answer anybody
-   * @param membersOnly methods for callers of this cluster that mean this node
+   * @param handlers by method; more may be added before the service is open
    */
-  public PeerService(
-      String cluster,
-      NodeId self,
-      Map<String, PeerHandler> open,
-      Map<String, PeerHandler> membersOnly) {
-    this.cluster = cluster;
-    this.self = self;
-    this.open = Map.copyOf(open);
-    // More are added before the service is open.
-    this.membersOnly = membersOnly;
+  public PeerService(PeerIdentity identity, Map<String, PeerHandler> handlers) {
+    this.identity = identity;
+    this.handlers = handlers;
   }
 
   public NodeId self() {
-    return self;
+    return identity.self();
+  }
+
+  Trust trust() {
+    return identity.trust();
   }
 
   /**
    * Methods for members that are called on the thread that reads, in the order in which they came
    * in; so they must not wait for anything. All others have a thread of their own for each caller.
    */
-  public void direct(Map<String, PeerHandler> handlers) {
-    direct = Map.copyOf(handlers);
+  public void direct(Map<String, Direct> methods) {
+    direct = Map.copyOf(methods);
   }
 
   boolean isDirect(PeerRequest request) {
     return direct.containsKey(request.getMethod());
   }
 
-  /** Why a caller gets no answers that are for members; empty when it does. */
-  Optional<String> refusal(PeerHello caller) {
-    if (!cluster.equals(caller.getCluster())) {
-      return Optional.of(
-          "this is cluster %s, the caller belongs to %s".formatted(cluster, caller.getCluster()));
+  /** Why a caller does not belong to an audience; empty when it does. */
+  private Optional<String> refusal(PeerHello caller, Audience audience) {
+    if (audience == Audience.ANYBODY) {
+      return Optional.empty();
     }
-    return self.toString().equals(caller.getCallee())
-        ? Optional.empty()
-        : Optional.of(
-            "this is node %s, the caller meant %s; check the addresses"
-                .formatted(self, caller.getCallee()));
+    boolean newcomer = audience == Audience.NEWCOMERS && caller.getCluster().isEmpty();
+    if (!newcomer && !identity.cluster().equals(caller.getCluster())) {
+      return Optional.of(
+          "this is cluster %s, the caller belongs to %s"
+              .formatted(identity.cluster(), caller.getCluster()));
+    }
+    if (!newcomer && !self().toString().equals(caller.getCallee())) {
+      return Optional.of(
+          "this is node %s, the caller meant %s; check the addresses"
+              .formatted(self(), caller.getCallee()));
+    }
+    return Handshake.caller(caller)
+        .filter(node -> audience != Audience.FORMER_MEMBERS && trust().removed().test(node))
+        .map(node -> "node %d was removed from this cluster".formatted(node.value()));
   }
 
   /** Answers one call, sooner or later, on any thread. */
-  void answer(PeerRequest request, Optional<String> refusal, Consumer<PeerReply> replies) {
-    PeerHandler handler = direct.get(request.getMethod());
-    if (handler == null) {
-      handler = membersOnly.get(request.getMethod());
-    }
-    if (handler != null && refusal.isPresent()) {
-      replies.accept(error(request, refusal.get()));
-      return;
-    }
-    if (handler == null) {
-      handler = open.get(request.getMethod());
-    }
+  void answer(PeerRequest request, PeerHello caller, Consumer<PeerReply> replies) {
+    Direct method = direct.get(request.getMethod());
+    PeerHandler handler =
+        method == null ? handlers.get(request.getMethod()) : method.from(Handshake.caller(caller));
     if (handler == null) {
       replies.accept(error(request, "unknown method " + request.getMethod()));
+      return;
+    }
+    Optional<String> refusal = refusal(caller, handler.audience());
+    if (refusal.isPresent()) {
+      replies.accept(error(request, refusal.get()));
       return;
     }
     try {

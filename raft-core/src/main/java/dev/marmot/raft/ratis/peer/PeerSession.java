@@ -5,7 +5,6 @@ import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -14,24 +13,23 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One connection that another node has opened: its calls, and the answers. One thread reads, and
- * one writes; anybody may close it.
+ * one writes; both end when its socket is closed.
  */
-final class PeerSession implements AutoCloseable {
+final class PeerSession {
   private static final Logger logger = LoggerFactory.getLogger(PeerSession.class);
 
   /** Callers say something every few seconds. */
   private static final int SILENCE_MILLIS = 2 * PeerLink.SILENCE_MILLIS;
 
-  private static final int GREETING_MILLIS = 5000;
-
   private final Wire wire;
+  private final PeerHello caller;
   private final PeerService service;
   private final ExecutorService calls;
   private final BlockingQueue<PeerReply> replies = new LinkedBlockingQueue<>();
 
-  /** A session that nobody has greeted yet. */
-  PeerSession(Wire wire, PeerService service, String name) {
-    this.wire = wire;
+  PeerSession(Handshake.Accepted accepted, PeerService service, String name) {
+    this.wire = accepted.wire();
+    this.caller = accepted.hello();
     this.service = service;
     this.calls = JobThread.open(name + "-calls"); // begins with the first of them
   }
@@ -40,9 +38,7 @@ final class PeerSession implements AutoCloseable {
   void read() {
     Thread writer = JobThread.daemon(Thread.currentThread().getName() + "-answers", this::write);
     try (wire) {
-      wire.patience(GREETING_MILLIS);
-      Optional<String> refusal = service.refusal(wire.greeted(PeerHello.parser()));
-      wire.greet(PeerReply.getDefaultInstance());
+
       writer.start();
       wire.patience(SILENCE_MILLIS);
       while (true) {
@@ -50,9 +46,9 @@ final class PeerSession implements AutoCloseable {
         if (request.getId() == 0) {
           replies.add(PeerReply.getDefaultInstance());
         } else if (service.isDirect(request)) {
-          service.answer(request, refusal, replies::add);
+          service.answer(request, caller, replies::add);
         } else {
-          calls.execute(() -> service.answer(request, refusal, replies::add));
+          calls.execute(() -> service.answer(request, caller, replies::add));
         }
       }
     } catch (IOException e) {
@@ -75,12 +71,7 @@ final class PeerSession implements AutoCloseable {
       Thread.currentThread().interrupt(); // the reader has ended
     } catch (IOException e) {
       logger.atDebug().addKeyValue("reason", e.toString()).log("a connection ended");
-      close();
+      wire.close();
     }
-  }
-
-  @Override
-  public void close() {
-    wire.close();
   }
 }

@@ -6,6 +6,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerCallException;
 import dev.marmot.raft.PeerCallException.Arrival;
 import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftOptions;
 import java.time.Duration;
@@ -23,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 /** Calls to every node, this one included. Thread-safe. */
 public final class Peers {
   private final NodeId self;
-  private final String cluster;
+  private final PeerIdentity identity;
   private final Map<String, PeerHandler> ownHandlers = new ConcurrentHashMap<>();
   private final ScheduledExecutorService timer;
   private final Map<NodeId, PeerLink> links = new ConcurrentHashMap<>();
@@ -32,7 +33,7 @@ public final class Peers {
 
   public Peers(RaftOptions options, ScheduledExecutorService timer) {
     this.self = options.self();
-    this.cluster = options.cluster();
+    this.identity = options.identity();
     this.timer = timer;
     ownHandlers.putAll(options.handlers());
     options.members().forEach(this::know);
@@ -57,7 +58,7 @@ public final class Peers {
     }
     PeerLink known = links.get(member.id());
     if (known == null || !known.address().equals(member.address())) {
-      links.put(member.id(), new PeerLink(cluster, member, timer));
+      links.put(member.id(), new PeerLink(identity, member, timer));
       if (known != null) {
         known.close();
       }
@@ -69,7 +70,7 @@ public final class Peers {
    * the caller closes it.
    */
   public PeerLink direct(Member member) {
-    return new PeerLink(cluster, member, timer);
+    return new PeerLink(identity, member, timer);
   }
 
   /** Closes the connection to a node that is called no more. */

@@ -10,6 +10,8 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -38,16 +40,44 @@ final class Wire implements AutoCloseable {
   /** What surrounds the largest body. */
   private static final int ROOM = 64 << 10;
 
+  /** The largest message of somebody who has not proved yet who he is. */
+  private static final int STRANGER_BYTES = 1 << 10;
+
+  /** For larger messages memory is taken as their bytes come, not on the word of their length. */
+  private static final int AT_ONCE_BYTES = 512 << 10;
+
+  private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private final Socket socket;
   private final CodedOutputStream out;
   private final DataInputStream in;
   private long written = System.nanoTime();
 
-  Wire(Socket socket) throws IOException {
-    socket.setTcpNoDelay(true);
+  private int mostBytes = STRANGER_BYTES;
+  private Standing standing = () -> {};
+  private long checked = System.nanoTime();
+
+  /** What has to stay true of the other end. */
+  @FunctionalInterface
+  interface Standing {
+    void check() throws IOException;
+  }
+
+  /**
+   * One end.
+   *
+   * @param socket the one below TLS, since closing that one never waits
+   */
+  Wire(Socket socket, InputStream in, OutputStream out) {
     this.socket = socket;
-    this.out = CodedOutputStream.newInstance(socket.getOutputStream(), BUFFER);
-    this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER));
+    this.out = CodedOutputStream.newInstance(out, BUFFER);
+    this.in = new DataInputStream(new BufferedInputStream(in, BUFFER));
+  }
+
+  /** The other end has proved who it is; reading fails within seconds when that holds no more. */
+  void trustWhile(Standing proved) {
+    standing = proved;
+    mostBytes = EntryBytes.MAX_MESSAGE + ROOM;
   }
 
   /** The other end is taken for dead, and reading fails, when it says nothing for so long. */
@@ -73,7 +103,9 @@ final class Wire implements AutoCloseable {
       throw new EOFException();
     }
     if (!Arrays.equals(greeting, GREETING)) {
-      boolean node = Arrays.equals(greeting, 0, NAME_LENGTH, GREETING, 0, NAME_LENGTH);
+      boolean node =
+          greeting.length >= NAME_LENGTH
+              && Arrays.equals(greeting, 0, NAME_LENGTH, GREETING, 0, NAME_LENGTH);
       throw new ProtocolException(
           node
               ? "a node of another version answers there"
@@ -105,14 +137,28 @@ final class Wire implements AutoCloseable {
       throw new EOFException();
     }
     int size = CodedInputStream.readRawVarint32(first, in);
-    if (size < 0 || size > EntryBytes.MAX_MESSAGE + ROOM) {
+    if (size < 0 || size > mostBytes) {
       throw new ProtocolException("a message of %d bytes".formatted(size));
     }
-    byte[] bytes = new byte[size];
-    in.readFully(bytes);
+    byte[] bytes = bytes(size);
+    if (System.nanoTime() - checked > CHECK_NANOS) {
+      standing.check();
+      checked = System.nanoTime();
+    }
     CodedInputStream message = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     message.enableAliasing(true);
     return parser.parseFrom(message);
+  }
+
+  private byte[] bytes(int size) throws IOException {
+    byte[] bytes = new byte[Math.min(size, AT_ONCE_BYTES)];
+    in.readFully(bytes);
+    while (bytes.length < size) {
+      int there = bytes.length;
+      bytes = Arrays.copyOf(bytes, Math.min(size, 4 * there));
+      in.readFully(bytes, there, bytes.length - there);
+    }
+    return bytes;
   }
 
   @Override

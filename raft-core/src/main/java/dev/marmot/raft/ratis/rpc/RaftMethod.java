@@ -2,17 +2,24 @@ package dev.marmot.raft.ratis.rpc;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.raft.Audience;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.ratis.peer.PeerLink;
+import dev.marmot.raft.ratis.peer.PeerService;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
@@ -26,28 +33,48 @@ import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
  * the bytes pass from one into the other. Immutable.
  *
  * @param name on the wire
+ * @param header says who sent a request
  */
 record RaftMethod<Q extends MessageLite, R extends MessageLite>(
-    String name, Parser<Q> requests, Parser<R> replies) {
+    String name,
+    Parser<Q> requests,
+    Parser<R> replies,
+    Function<Q, RaftRpcRequestProto> header,
+    Audience audience) {
 
   static final RaftMethod<AppendEntriesRequestProto, AppendEntriesReplyProto> APPEND =
       new RaftMethod<>(
-          "raft-append", AppendEntriesRequestProto.parser(), AppendEntriesReplyProto.parser());
+          "raft-append",
+          AppendEntriesRequestProto.parser(),
+          AppendEntriesReplyProto.parser(),
+          AppendEntriesRequestProto::getServerRequest,
+          Audience.MEMBERS);
 
+  /** Ratis gives no vote to who is no member, and tells him so. */
   static final RaftMethod<RequestVoteRequestProto, RequestVoteReplyProto> VOTE =
       new RaftMethod<>(
-          "raft-vote", RequestVoteRequestProto.parser(), RequestVoteReplyProto.parser());
+          "raft-vote",
+          RequestVoteRequestProto.parser(),
+          RequestVoteReplyProto.parser(),
+          RequestVoteRequestProto::getServerRequest,
+          Audience.FORMER_MEMBERS);
 
   static final RaftMethod<StartLeaderElectionRequestProto, StartLeaderElectionReplyProto> STAND =
       new RaftMethod<>(
           "raft-stand",
           StartLeaderElectionRequestProto.parser(),
-          StartLeaderElectionReplyProto.parser());
+          StartLeaderElectionReplyProto.parser(),
+          StartLeaderElectionRequestProto::getServerRequest,
+          Audience.MEMBERS);
 
   /** Where the leader's log begins. Ratis calls it a snapshot that the follower is to install. */
   static final RaftMethod<InstallSnapshotRequestProto, InstallSnapshotReplyProto> FLOOR =
       new RaftMethod<>(
-          "raft-floor", InstallSnapshotRequestProto.parser(), InstallSnapshotReplyProto.parser());
+          "raft-floor",
+          InstallSnapshotRequestProto.parser(),
+          InstallSnapshotReplyProto.parser(),
+          InstallSnapshotRequestProto::getServerRequest,
+          Audience.MEMBERS);
 
   /** Answers a message; may fail as Ratis does. */
   @FunctionalInterface
@@ -60,18 +87,32 @@ record RaftMethod<Q extends MessageLite, R extends MessageLite>(
         .thenApply(body -> read(replies, body));
   }
 
-  Map.Entry<String, PeerHandler> by(Answer<Q, R> answer) {
-    return Map.entry(
-        name,
-        body -> {
-          try {
-            return answer
-                .to(read(requests, body))
-                .thenApply(reply -> UnsafeByteOperations.unsafeWrap(reply.toByteArray()));
-          } catch (IOException | RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-          }
-        });
+  Map.Entry<String, PeerService.Direct> by(Answer<Q, R> answer) {
+    return Map.entry(name, caller -> handler(caller, answer).to(audience));
+  }
+
+  private PeerHandler handler(Optional<NodeId> caller, Answer<Q, R> answer) {
+    return body -> {
+      try {
+        Q request = read(requests, body);
+        if (caller.isPresent()) {
+          checkSender(caller.get().toString(), request);
+        }
+        return answer
+            .to(request)
+            .thenApply(reply -> UnsafeByteOperations.unsafeWrap(reply.toByteArray()));
+      } catch (IOException | RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    };
+  }
+
+  /** Each life of a node is named after it: see {@code RaftNames}. */
+  private void checkSender(String caller, Q request) throws ProtocolException {
+    String sender = header.apply(request).getRequestorId().toStringUtf8();
+    if (!sender.equals(caller) && !sender.startsWith(caller + "-")) {
+      throw new ProtocolException(caller + " cannot speak in the name of another node");
+    }
   }
 
   private static <T> T read(Parser<T> parser, ByteString body) {

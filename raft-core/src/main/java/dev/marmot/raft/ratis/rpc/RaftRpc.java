@@ -3,10 +3,10 @@ package dev.marmot.raft.ratis.rpc;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
-import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.PeerServer;
+import dev.marmot.raft.ratis.peer.PeerService;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -93,7 +93,7 @@ final class RaftRpc implements RaftServerRpc {
             TimeUnit.MILLISECONDS);
   }
 
-  private Map<String, PeerHandler> handlers() {
+  private Map<String, PeerService.Direct> handlers() {
     return Map.ofEntries(
         // Here they wait for the disk only while the term changes.
         RaftMethod.APPEND.by(request -> port.followers().append(server, request)),
@@ -162,7 +162,7 @@ final class RaftRpc implements RaftServerRpc {
   }
 
   private PeerLink link(Member member) {
-    return new PeerLink(port.cluster(), member, timer);
+    return new PeerLink(port.identity(), member, timer);
   }
 
   void add(FollowerAppender appender) {

@@ -1,5 +1,6 @@
 package dev.marmot.raft.ratis.rpc;
 
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.ratis.peer.PeerService;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +27,7 @@ public final class RaftTransport implements RpcType {
    * @param followers takes what leaders send
    */
   public record Port(
-      String cluster, String host, int port, PeerService service, Followers followers) {}
+      PeerIdentity identity, String host, int port, PeerService service, Followers followers) {}
 
   /** Takes the messages of leaders, on threads that must not wait. */
   @FunctionalInterface

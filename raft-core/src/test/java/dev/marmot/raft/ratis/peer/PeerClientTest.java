@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerCallException;
+import dev.marmot.raft.Trust;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** What operators read when they give an address that is not a raft port. */
 class PeerClientTest {
   private static PeerCallException failure(String host, int port) {
-    try (PeerClient client = new PeerClient(host, port)) {
+    try (PeerClient client = new PeerClient(new NodeId(9), Trust.NONE, host, port)) {
       CompletionException thrown =
           catchThrowableOfType(
               CompletionException.class,

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.raft.Audience;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerCallException;
 import dev.marmot.raft.PeerCallException.Arrival;
 import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.Trust;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -33,13 +36,17 @@ class PeerServiceTest {
     timer.shutdownNow();
   }
 
+  private static PeerIdentity of(String cluster, NodeId node) {
+    return new PeerIdentity(cluster, node, Trust.NONE);
+  }
+
   private static PeerServer serve(NodeId node, Map<String, PeerHandler> methods)
       throws IOException {
-    return PeerServer.open("127.0.0.1", 0, new PeerService("test", node, methods, Map.of()));
+    return PeerServer.open("127.0.0.1", 0, new PeerService(of("test", node), methods));
   }
 
   private PeerLink link(NodeId node, PeerServer server) {
-    return new PeerLink("test", new Member(node, "127.0.0.1", server.port()), timer);
+    return new PeerLink(of("test", TWO), new Member(node, "127.0.0.1", server.port()), timer);
   }
 
   /** The connection to the second node is opened for one caller, and used by others after it. */
@@ -96,8 +103,7 @@ class PeerServiceTest {
           .isEqualTo(Arrival.NOT_ARRIVED);
 
       PeerService again =
-          new PeerService(
-              "test", ONE, Map.of("quick", CompletableFuture::completedFuture), Map.of());
+          new PeerService(of("test", ONE), Map.of("quick", CompletableFuture::completedFuture));
       try (PeerServer restarted = PeerServer.open("127.0.0.1", server.port(), again)) {
         assertThat(restarted.port()).isEqualTo(server.port());
         assertThat(link.call("quick", ByteString.copyFromUtf8("x"), PATIENCE).join().toStringUtf8())
@@ -111,12 +117,12 @@ class PeerServiceTest {
   void call_forMembers_isRefusedToStrangers() throws Exception {
     PeerHandler echo = CompletableFuture::completedFuture;
     PeerService service =
-        new PeerService("test", ONE, Map.of("open", echo), Map.of("closed", echo));
+        new PeerService(of("test", ONE), Map.of("open", echo.to(Audience.ANYBODY), "closed", echo));
     try (PeerServer server = PeerServer.open("127.0.0.1", 0, service);
         PeerLink member = link(ONE, server);
         PeerLink astray = link(TWO, server);
         PeerLink stranger =
-            new PeerLink("other", new Member(ONE, "127.0.0.1", server.port()), timer)) {
+            new PeerLink(of("other", TWO), new Member(ONE, "127.0.0.1", server.port()), timer)) {
       assertThat(member.call("closed", ByteString.EMPTY, PATIENCE).join()).isEmpty();
       assertThat(stranger.call("open", ByteString.EMPTY, PATIENCE).join()).isEmpty();
       assertThatThrownBy(() -> stranger.call("closed", ByteString.EMPTY, PATIENCE).join())

@@ -1,0 +1,60 @@
+package dev.marmot.node;
+
+import dev.marmot.node.control.handler.NodeControl;
+import dev.marmot.node.control.handler.NodeHealth;
+import dev.marmot.node.peer.MembershipCalls;
+import dev.marmot.node.peer.PeerCalls;
+import dev.marmot.node.peer.PeerCalls.Standing;
+import dev.marmot.node.peer.PeerWatch;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.NodeIdentity;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Parts that other nodes may ask for before they are there. Immutable. */
+record LateParts(
+    CompletableFuture<RaftNode> raft,
+    CompletableFuture<PeerWatch> peers,
+    CompletableFuture<NodeHealth> health,
+    CompletableFuture<NodeControl> control) {
+  LateParts() {
+    this(
+        new CompletableFuture<>(),
+        new CompletableFuture<>(),
+        new CompletableFuture<>(),
+        new CompletableFuture<>());
+  }
+
+  NodeControl is(NodeControl made) {
+    control.complete(made);
+    return made;
+  }
+
+  /** What this node answers about itself and its place in the cluster. */
+  Map<String, PeerHandler> handlers(
+      NodeIdentity identity, Replicator replicator, SqliteReplicaStore store) {
+    Map<String, PeerHandler> handlers =
+        new HashMap<>(
+            PeerCalls.handlers(identity, replicator, () -> standing(replicator), this::introduced));
+    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state));
+    return handlers;
+  }
+
+  private void introduced(NodeIdentity other) {
+    var unused = peers.thenAccept(watch -> watch.introduced(other));
+  }
+
+  private Standing standing(Replicator replicator) {
+    boolean there = health.isDone();
+    return new Standing(
+        replicator.state().position(),
+        there ? raft.join().name() : "",
+        there && health.join().everReady(),
+        control.isDone() ? Optional.of(control.join().summary()) : Optional.empty());
+  }
+}

@@ -1,0 +1,19 @@
+package dev.marmot.node.cli;
+
+import com.google.protobuf.MessageOrBuilder;
+import dev.marmot.node.control.ProtoJson;
+import picocli.CommandLine.Option;
+
+/** A command that prints one answer of a node, in words or in JSON. Confined to the main thread. */
+abstract class ReplyCommand extends PaneCommand {
+  @Option(names = "--json", description = "For scripts: one JSON object.")
+  private boolean json;
+
+  ReplyCommand(Environment environment) {
+    super(environment);
+  }
+
+  final void tell(MessageOrBuilder reply, Object words) {
+    out().println(json ? ProtoJson.line(reply) : words);
+  }
+}

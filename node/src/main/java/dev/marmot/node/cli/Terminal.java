@@ -1,0 +1,40 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.proto.v1.RunningWork;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Where a person reads. Immutable.
+ *
+ * @param columns its width, at least 10
+ */
+record Terminal(int columns) {
+  /** Goes to the beginning of the line, and clears it. */
+  static final String LINE_ANEW = "\r\033[K";
+
+  private static final int BAR = 24;
+  private static final String MORE = "...";
+
+  /** Cuts the lines that are too long. */
+  String fit(String text) {
+    return Stream.of(text.split("\n", -1))
+        .map(
+            line ->
+                line.codePointCount(0, line.length()) <= columns
+                    ? line
+                    : line.substring(0, line.offsetByCodePoints(0, columns - MORE.length())) + MORE)
+        .collect(Collectors.joining("\n"));
+  }
+
+  /** How far long work is, with a bar where its end is known. */
+  static String progress(RunningWork work) {
+    if (work.getTotal() == 0) {
+      return work.getStep();
+    }
+    double part = Math.min(1, (double) work.getDone() / work.getTotal());
+    int full = (int) (part * BAR);
+    return "[%s%s] %3d %% %s"
+        .formatted("#".repeat(full), " ".repeat(BAR - full), (int) (part * 100), work.getStep());
+  }
+}

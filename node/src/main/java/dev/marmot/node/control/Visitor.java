@@ -1,0 +1,22 @@
+package dev.marmot.node.control;
+
+import dev.marmot.node.trust.Role;
+import dev.marmot.node.trust.User;
+import java.util.Optional;
+
+/**
+ * Somebody whom the pane has let in. Immutable.
+ *
+ * @param name for the audit log
+ * @param user the line of the users file as it was then; empty for who is none of them
+ */
+record Visitor(String name, Role role, Optional<User> user) {
+  /** No user can have these names. */
+  static final Visitor LOCAL = new Visitor("(this machine)", Role.ADMIN, Optional.empty());
+
+  static final Visitor KEY = new Visitor("(AUTH_KEY)", Role.ADMIN, Optional.empty());
+
+  static Visitor of(User user) {
+    return new Visitor(user.name(), user.role(), Optional.of(user));
+  }
+}

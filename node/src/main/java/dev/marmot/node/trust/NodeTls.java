@@ -1,0 +1,64 @@
+package dev.marmot.node.trust;
+
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.Trust;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+
+/** The certificates by which this node and the others recognise each other. Thread-safe. */
+public final class NodeTls implements Trust.Tls {
+  private final NodeName name;
+  private final Watched<Loaded> files;
+
+  private record Loaded(KeyedCertificate own, Authorities authorities, SSLContext context) {}
+
+  /**
+   * Reads three files in PEM, again whenever they change.
+   *
+   * @throws IllegalArgumentException when the others would refuse this node with them; says why
+   */
+  public NodeTls(NodeId self, NodeName name, Path certificate, Path key, Path authorities) {
+    this.name = name;
+    this.files =
+        new Watched<>(List.of(certificate, key, authorities), texts -> load(self, name, texts));
+  }
+
+  private static Loaded load(NodeId self, NodeName name, List<String> texts) {
+    KeyedCertificate own = KeyedCertificate.parse(texts.get(0), texts.get(1));
+    Authorities authorities = Authorities.parse(texts.get(2));
+    try {
+      authorities.check(own.chain().toArray(X509Certificate[]::new));
+      name.check(own.certificate(), Optional.of(self));
+    } catch (CertificateException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+    return new Loaded(
+        own, authorities, Authorities.context(Optional.of(own), Optional.of(authorities)));
+  }
+
+  @Override
+  public SSLContext context() {
+    return files.get().context();
+  }
+
+  @Override
+  public void check(X509Certificate[] chain, Optional<NodeId> node) throws CertificateException {
+    files.get().authorities().check(chain);
+    name.check(chain[0], node);
+  }
+
+  /** When this node's certificate expires. */
+  public Instant expires() {
+    return files.get().own().expires();
+  }
+
+  /** Why the files do not count as they are now; empty when they do. */
+  public Optional<String> warning() {
+    return files.warning();
+  }
+}

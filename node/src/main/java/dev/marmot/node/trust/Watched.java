@@ -1,0 +1,107 @@
+package dev.marmot.node.trust;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.marmot.sqlite.FileFaults;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What some small files say, read again when they change. When they cannot be used, as while they
+ * are being exchanged one by one, what they said before stays. Thread-safe.
+ *
+ * @param <T> what they say
+ */
+public final class Watched<T> {
+  private static final Logger log = LoggerFactory.getLogger(Watched.class);
+  private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MOST_BYTES = 1 << 20;
+
+  private final List<Path> files;
+  private final Function<List<String>, T> parser;
+
+  @GuardedBy("this")
+  private List<String> texts;
+
+  @GuardedBy("this")
+  private T value;
+
+  @GuardedBy("this")
+  private Optional<String> problem = Optional.empty();
+
+  @GuardedBy("this")
+  private long looked = System.nanoTime();
+
+  /**
+   * Reads them for the first time.
+   *
+   * @param parser gets their texts; throws as this does
+   * @throws IllegalArgumentException when they cannot be used; says why, and nothing of their texts
+   */
+  Watched(List<Path> files, Function<List<String>, T> parser) {
+    this.files = List.copyOf(files);
+    this.parser = parser;
+    this.texts = files.stream().map(Watched::read).toList();
+    this.value = parser.apply(texts);
+  }
+
+  /** What they said a second ago at most; the same object while they do not change. */
+  public synchronized T get() {
+    look();
+    return value;
+  }
+
+  /** Why what they say now does not count; empty when it does. */
+  public synchronized Optional<String> warning() {
+    look();
+    return problem.map(
+        why ->
+            "cannot use %s as it is now: %s; what was read before counts"
+                .formatted(files.get(0), why));
+  }
+
+  @GuardedBy("this")
+  private void look() {
+    if (System.nanoTime() - looked < LOOK_NANOS) {
+      return;
+    }
+    looked = System.nanoTime();
+    try {
+      List<String> now = files.stream().map(Watched::read).toList();
+      if (!now.equals(texts)) {
+        value = parser.apply(now);
+        texts = now;
+        log.atInfo().addKeyValue("files", files).log("read again");
+      }
+      problem = Optional.empty();
+    } catch (IllegalArgumentException e) {
+      if (problem.isEmpty()) {
+        log.atWarn()
+            .addKeyValue("files", files)
+            .addKeyValue("reason", e.getMessage())
+            .log("not read again");
+      }
+      problem = Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  static String read(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MOST_BYTES + 1);
+      if (bytes.length > MOST_BYTES) {
+        throw new IllegalArgumentException(file + " is larger than 1 MiB");
+      }
+      return new String(bytes, StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot be read: " + FileFaults.advice(e), e);
+    }
+  }
+}

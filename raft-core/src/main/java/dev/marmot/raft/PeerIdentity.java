@@ -1,0 +1,8 @@
+package dev.marmot.raft;
+
+/**
+ * Who a node is to the others, and how it proves that. Immutable.
+ *
+ * @param cluster cluster id; empty while it belongs to none
+ */
+public record PeerIdentity(String cluster, NodeId self, Trust trust) {}

@@ -1,0 +1,48 @@
+package dev.marmot.raft;
+
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Optional;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLContext;
+
+/**
+ * How nodes recognise each other. With both ways given, both are asked for. Thread-safe.
+ *
+ * @param tls certificates; empty: connections are in plain text
+ * @param secret what all nodes of the cluster know; empty: none is asked for
+ * @param removed whether a node was taken out of the cluster for ever; asked for each of its calls
+ */
+public record Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate<NodeId> removed) {
+  /** Everybody is who he says. */
+  public static final Trust NONE = of(Optional.empty(), Optional.empty());
+
+  /** The certificates of a node; they may be exchanged while it runs. Thread-safe. */
+  public interface Tls {
+    /** This node's certificate and the authorities that it trusts, as they are now. */
+    SSLContext context();
+
+    /**
+     * Checks the certificate of another node.
+     *
+     * @param node that it must name; empty when any node will do
+     * @throws CertificateException when it is not valid now, or not that node's; says why
+     */
+    void check(X509Certificate[] chain, Optional<NodeId> node) throws CertificateException;
+  }
+
+  /** Of a node that knows of no removal. */
+  public static Trust of(Optional<Tls> tls, Optional<ClusterSecret> secret) {
+    return new Trust(tls, secret, node -> false);
+  }
+
+  /** The same, except for nodes that were removed. */
+  public Trust except(Predicate<NodeId> gone) {
+    return new Trust(tls, secret, gone);
+  }
+
+  /** Whether a caller has to prove anything. */
+  public boolean asksForProof() {
+    return tls.isPresent() || secret.isPresent();
+  }
+}

@@ -1,0 +1,243 @@
+package dev.marmot.raft.ratis.peer;
+
+import com.google.protobuf.ByteString;
+import dev.marmot.proto.v1.PeerHello;
+import dev.marmot.proto.v1.PeerReply;
+import dev.marmot.proto.v1.PeerRequest;
+import dev.marmot.raft.ClusterSecret;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.Trust;
+import dev.marmot.raft.ratis.peer.SecretProof.End;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.net.Socket;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+
+/**
+ * The beginning of a connection between nodes, at either end: TLS, the greeting, the proofs of the
+ * cluster secret (docs/decisions/0010-trust.md). No call is read or sent before it is over.
+ * Confined to the thread that begins the connection; that one closes the socket when it fails.
+ */
+final class Handshake {
+  /** A node that is up greets at once, unless its machine is overloaded. */
+  static final int MILLIS = 5000;
+
+  /** The first byte of TLS: RFC 8446, section 5.1. */
+  private static final int TLS_RECORD = 22;
+
+  private static final String SAME_SECRET = "give all nodes the same cluster secret";
+  private static final String SAME_TLS =
+      "give tls-cert, tls-key and tls-ca to all nodes or to none";
+
+  private final Socket socket;
+  private final Trust trust;
+
+  /** What the other end has shown: its certificates, and which secret it knows. */
+  private X509Certificate[] chain = {};
+
+  private byte[] key = {};
+
+  /** A caller that has proved who it is. */
+  record Accepted(Wire wire, PeerHello hello) {}
+
+  Handshake(Socket socket, Trust trust) throws IOException {
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(MILLIS);
+    this.socket = socket;
+    this.trust = trust;
+  }
+
+  /** The node that a caller says it is. */
+  static Optional<NodeId> caller(PeerHello hello) {
+    return hello.getCaller() > 0 ? Optional.of(new NodeId(hello.getCaller())) : Optional.empty();
+  }
+
+  /**
+   * As the end that has connected.
+   *
+   * @param callee who has to be there; empty when any node will do
+   */
+  Wire call(PeerHello introduction, Optional<NodeId> callee) throws IOException {
+    PeerHello hello =
+        trust.secret().isEmpty()
+            ? introduction
+            : introduction.toBuilder().setNonce(SecretProof.nonce()).build();
+    try {
+      Wire wire =
+          trust.tls().isEmpty()
+              ? plain(socket.getInputStream())
+              : secure(factory().createSocket(socket, null, socket.getPort(), false));
+      checkCertificate(callee);
+      wire.greet(hello);
+      ByteString challenge = body(wire.greeted(PeerReply.parser()));
+      if (trust.secret().isPresent()) {
+        prove(wire, new SecretProof(hello, challenge), trust.secret().get());
+      }
+      return trusted(wire, callee);
+    } catch (SSLException e) {
+      throw explained(e);
+    }
+  }
+
+  private void prove(Wire wire, SecretProof proof, ClusterSecret secret) throws IOException {
+    if (proof.challenge().isEmpty()) {
+      throw new DistrustException("it has no cluster secret; " + SAME_SECRET);
+    }
+    key = secret.keys().get(0);
+    wire.write(PeerRequest.newBuilder().setBody(proof.of(End.CALLER, key)).build());
+    wire.flush();
+    if (!proof.holds(End.CALLEE, key, body(wire.read(PeerReply.parser())))) {
+      throw new DistrustException("it does not know the cluster secret; " + SAME_SECRET);
+    }
+  }
+
+  private static ByteString body(PeerReply reply) throws DistrustException {
+    if (reply.hasError()) {
+      throw new DistrustException(
+          "it refuses this node: " + reply.getError().replaceAll("\\p{Cc}", "?"));
+    }
+    return reply.getBody();
+  }
+
+  /** As the end that was connected to. A caller that is refused is told why. */
+  Accepted answer() throws IOException {
+    PushbackInputStream in = new PushbackInputStream(socket.getInputStream());
+    int first = in.read();
+    if (first < 0) {
+      throw new EOFException();
+    }
+    in.unread(first);
+    if (first != TLS_RECORD) {
+      return answer(plain(in));
+    }
+    if (trust.tls().isEmpty()) {
+      throw refuse(
+          plain(in), "the caller speaks TLS, the node that it calls does not; " + SAME_TLS);
+    }
+    try {
+      return answer(
+          secure(
+              factory()
+                  .createSocket(socket, new ByteArrayInputStream(new byte[] {TLS_RECORD}), false)));
+    } catch (SSLException e) {
+      throw explained(e);
+    }
+  }
+
+  private Accepted answer(Wire wire) throws IOException {
+    PeerHello hello = wire.greeted(PeerHello.parser());
+    try {
+      checkCaller(hello);
+    } catch (DistrustException e) {
+      throw refuse(wire, String.valueOf(e.getMessage()));
+    }
+    if (trust.secret().isPresent()) {
+      demand(wire, new SecretProof(hello, SecretProof.nonce()), trust.secret().get());
+    } else {
+      wire.greet(PeerReply.getDefaultInstance());
+    }
+    return new Accepted(trusted(wire, caller(hello)), hello);
+  }
+
+  private void checkCaller(PeerHello hello) throws DistrustException {
+    if (trust.tls().isPresent() && chain.length == 0) {
+      throw new DistrustException(
+          "the caller speaks plain text, the node that it calls TLS only; " + SAME_TLS);
+    }
+    if (trust.secret().isPresent() && hello.getNonce().isEmpty()) {
+      throw new DistrustException("the caller has no cluster secret; " + SAME_SECRET);
+    }
+    if (trust.asksForProof() && caller(hello).isEmpty()) {
+      throw new DistrustException("the caller does not say which node it is");
+    }
+    checkCertificate(caller(hello));
+  }
+
+  /** The caller proves first, so that a stranger gets nothing on which to try guesses. */
+  private void demand(Wire wire, SecretProof proof, ClusterSecret secret) throws IOException {
+    wire.greet(PeerReply.newBuilder().setBody(proof.challenge()).build());
+    ByteString given = wire.read(PeerRequest.parser()).getBody();
+    Optional<byte[]> known =
+        secret.keys().stream().filter(one -> proof.holds(End.CALLER, one, given)).findFirst();
+    String why = "the caller has another cluster secret; " + SAME_SECRET;
+    PeerReply.Builder reply = PeerReply.newBuilder();
+    known.ifPresentOrElse(
+        one -> reply.setBody(proof.of(End.CALLEE, one)), () -> reply.setError(why));
+    wire.write(reply.build());
+    wire.flush();
+    key = known.orElseThrow(() -> new DistrustException(why));
+  }
+
+  private static DistrustException refuse(Wire wire, String why) throws IOException {
+    wire.greet(PeerReply.newBuilder().setError(why).build());
+    return new DistrustException(why);
+  }
+
+  private Wire plain(InputStream in) throws IOException {
+    return new Wire(socket, in, socket.getOutputStream());
+  }
+
+  private SSLSocketFactory factory() {
+    return trust.tls().orElseThrow().context().getSocketFactory();
+  }
+
+  private Wire secure(Socket layered) throws IOException {
+    SSLSocket tls = (SSLSocket) layered;
+    tls.setEnabledProtocols(new String[] {"TLSv1.3"});
+    tls.setNeedClientAuth(true);
+    tls.startHandshake();
+    chain =
+        Stream.of(tls.getSession().getPeerCertificates())
+            .map(X509Certificate.class::cast)
+            .toArray(X509Certificate[]::new);
+    return new Wire(socket, tls.getInputStream(), tls.getOutputStream());
+  }
+
+  /** A connection lasts for months; what it began with may expire, or be withdrawn. */
+  private Wire trusted(Wire wire, Optional<NodeId> other) {
+    wire.trustWhile(
+        () -> {
+          checkCertificate(other);
+          if (trust.secret().isPresent()
+              && trust.secret().get().keys().stream().noneMatch(one -> Arrays.equals(one, key))) {
+            throw new DistrustException("the cluster secret has changed");
+          }
+        });
+    return wire;
+  }
+
+  private void checkCertificate(Optional<NodeId> other) throws DistrustException {
+    try {
+      if (trust.tls().isPresent()) {
+        trust.tls().get().check(chain, other);
+      }
+    } catch (CertificateException e) {
+      throw new DistrustException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** Java reports a connection that merely broke as a failure of TLS, too. */
+  private static IOException explained(SSLException failure) {
+    if (failure.getCause() instanceof IOException broken && !(broken instanceof SSLException)) {
+      return broken;
+    }
+    String what = String.valueOf(failure.getMessage());
+    if (what.contains("nrecognized")) {
+      return new DistrustException("it does not speak TLS; " + SAME_TLS, failure);
+    }
+    return new DistrustException(
+        "TLS failed (%s); both nodes need a valid certificate of an authority in the other's tls-ca"
+            .formatted(what.substring(what.lastIndexOf(": ") + 1).strip()),
+        failure);
+  }
+}

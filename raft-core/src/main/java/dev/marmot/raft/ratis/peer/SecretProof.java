@@ -1,0 +1,53 @@
+package dev.marmot.raft.ratis.peer;
+
+import com.google.protobuf.ByteString;
+import dev.marmot.proto.v1.PeerHello;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Shows that both ends of one connection know the cluster secret, without sending it: HMAC-SHA256
+ * (RFC 2104) of what each has drawn, and of who calls whom in which cluster. Immutable.
+ *
+ * @param hello with the nonce of the caller
+ * @param challenge the nonce of the callee
+ */
+record SecretProof(PeerHello hello, ByteString challenge) {
+  private static final String HMAC = "HmacSHA256";
+  private static final int NONCE_BYTES = 32;
+
+  /** Who proves. It is a part of the proof, so that nobody can send one back as his own. */
+  enum End {
+    CALLER,
+    CALLEE
+  }
+
+  static ByteString nonce() {
+    byte[] nonce = new byte[NONCE_BYTES];
+    new SecureRandom().nextBytes(nonce);
+    return ByteString.copyFrom(nonce);
+  }
+
+  ByteString of(End end, byte[] key) {
+    try {
+      Mac mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(key, HMAC));
+      mac.update(
+          ("marmot " + end + " " + challenge.size() + " ").getBytes(StandardCharsets.US_ASCII));
+      mac.update(challenge.toByteArray());
+      return ByteString.copyFrom(mac.doFinal(hello.toByteArray()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(
+          "cannot prove the cluster secret: this Java has no " + HMAC, e);
+    }
+  }
+
+  /** Compares in a time that does not depend on where the proofs differ. */
+  boolean holds(End end, byte[] key, ByteString given) {
+    return MessageDigest.isEqual(of(end, key).toByteArray(), given.toByteArray());
+  }
+}
