@@ -33,6 +33,7 @@ import dev.marmot.node.start.FirstStart;
 import dev.marmot.node.start.Startup;
 import dev.marmot.node.start.Startup.Prepared;
 import dev.marmot.node.start.Version;
+import dev.marmot.node.verify.LeftOutRows;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.node.verify.Verifier;
 import dev.marmot.node.verify.VerifyReadings;
@@ -112,11 +113,9 @@ final class Assembly {
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store);
-    handlers.putAll(donor.handlers());
-    handlers.putAll(readings.handlers());
-    handlers.putAll(schemas.handlers());
+    Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
+        .forEach(handlers::putAll);
     handlers.putAll(ConflictCalls.handlers(store));
-    handlers.putAll(first.handlers());
     RaftNode raft =
         parts.add(RatisNode.open(raft(directory, prepared, handlers), replicator, failed));
     parts.add(replicator); // ends before the logs that it reads and proposes to
@@ -131,9 +130,9 @@ final class Assembly {
     ConflictExchange conflicts = parts.add(new ConflictExchange(raft, self, store, replicator));
     List<Supplier<Optional<String>>> obstacles = obstacles(node);
     obstacles.addAll(List.of(recovery::state, first::state, returning::state));
-    Optional<Admission> admission =
-        prepared.joining() ? Optional.of(admission(raft)) : Optional.empty();
+    Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
+    LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
     RegularVerify verify = verify(raft, replicator, readings);
     NodeHealth health = parts.add(new NodeHealth(node, obstacles, warnings(node, schemas, verify)));
     late.health().complete(health);
@@ -148,7 +147,12 @@ final class Assembly {
               keep(prepared, replicator, agreed, take);
               takePart(raft, first);
               replicator.start(raft, () -> leadsOrderLog(raft));
-              start(recovery::start, returning::start, verify::start, conflicts::start);
+              start(
+                  recovery::start,
+                  returning::start,
+                  verify::start,
+                  conflicts::start,
+                  leftOut::start);
             });
     admission.ifPresent(Admission::start);
     health.start();
@@ -277,14 +281,17 @@ final class Assembly {
     }
   }
 
-  /** Has this node made a member. */
-  private Admission admission(RaftNode raft) {
+  /** Has a node that joins made a member. */
+  private Optional<Admission> admission(RaftNode raft, Prepared prepared) {
+    if (!prepared.joining()) {
+      return Optional.empty();
+    }
     Member member =
         config.raft().members().stream()
             .filter(one -> one.id().equals(self))
             .findFirst()
             .orElseThrow();
-    return parts.add(new Admission(raft, member, config.raft().replace(), failed));
+    return Optional.of(parts.add(new Admission(raft, member, config.raft().replace(), failed)));
   }
 
   /** Notes in the file what the nodes agreed on at the first start. */

@@ -94,6 +94,10 @@ final class StateMeters {
         "Own schema changes that are not ordered yet",
         s -> s.getSchema().getPending());
     gauge(
+        "marmot.schema.uncertain",
+        "Tables that were rebuilt unseen and wait for a comparison",
+        s -> s.getSchema().getUncertain());
+    gauge(
         "marmot.schema.missing",
         "Objects that cannot be created here",
         s -> s.getSchema().getMissing());

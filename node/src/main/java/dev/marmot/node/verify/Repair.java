@@ -38,23 +38,41 @@ final class Repair {
       List<Integer> others =
           difference.differing().stream().filter(n -> !difference.missing().contains(n)).toList();
       if (!difference.majority().isEmpty() && !others.isEmpty()) {
-        sent += repair(difference, others);
+        int healer = difference.majority().contains(self) ? self : difference.majority().get(0);
+        sent += repair(difference, healer, others, false);
       }
     }
     return sent;
   }
 
-  private long repair(Difference difference, List<Integer> others) {
-    int healer = difference.majority().contains(self) ? self : difference.majority().get(0);
+  /**
+   * Has this node send that it has nothing under keys of a table under which others have rows.
+   *
+   * @return how many such keys there were
+   */
+  long deleteLacking(String table) {
+    long keys = 0;
+    for (Difference difference : round.differences()) {
+      if (difference.table().equals(table)) {
+        List<Integer> others = round.having(table).stream().filter(node -> node != self).toList();
+        keys += repair(difference, self, others, true);
+      }
+    }
+    return keys;
+  }
+
+  private long repair(
+      Difference difference, int healer, List<Integer> others, boolean lackingOnly) {
     long rows = round.rows(difference.table(), difference.ranges());
     int parts = (int) (1 + rows / PART_ROWS);
     long sent = 0;
     for (int part = 0; part < parts; part++) {
-      List<RowImage> keys = differing(difference, healer, others, part, parts);
+      List<RowImage> keys = differing(difference, healer, others, lackingOnly, part, parts);
       for (int from = 0; from < keys.size(); from += BATCH) {
         List<RowImage> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
         ByteString frame = ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(batch));
-        sent += round.calls().resend(healer, frame).join().getRows();
+        long logged = round.calls().resend(healer, frame).join().getRows();
+        sent += lackingOnly ? batch.size() : logged; // the table may have another name by now
       }
     }
     return sent;
@@ -62,7 +80,12 @@ final class Repair {
 
   /** Keys under which another node has something else than the healer. */
   private List<RowImage> differing(
-      Difference difference, int healer, List<Integer> others, int part, int parts) {
+      Difference difference,
+      int healer,
+      List<Integer> others,
+      boolean lackingOnly,
+      int part,
+      int parts) {
     List<Integer> nodes = new ArrayList<>(others);
     nodes.add(healer);
     Map<Integer, CompletableFuture<VerifyRowsReply>> asked =
@@ -75,6 +98,7 @@ final class Repair {
     return right == null
         ? List.of()
         : right.differing(answered.values()).stream()
+            .filter(key -> !lackingOnly || !right.keys().containsKey(key.keyHash()))
             .filter(key -> !round.leftOut(key.keyHash()))
             .toList();
   }

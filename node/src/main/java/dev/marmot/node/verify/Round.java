@@ -153,6 +153,18 @@ final class Round implements AutoCloseable {
     return hashes.size() == members.size();
   }
 
+  /** The nodes that answered, and have a table of this name in lower case. */
+  List<Integer> having(String table) {
+    return hashes.entrySet().stream()
+        .filter(node -> node.getValue().tables().containsKey(table))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  boolean allHave(String table) {
+    return having(table).size() == members.size();
+  }
+
   List<Difference> differences() {
     return differences;
   }

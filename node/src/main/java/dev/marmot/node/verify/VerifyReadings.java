@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class VerifyReadings implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(VerifyReadings.class);
-  private static final int MOST = 2;
+  private static final int MOST = 6;
   private static final int REMEMBERED = 64;
   private static final Duration IDLE = Duration.ofMinutes(2);
   private static final Duration LONGEST = Duration.ofMinutes(30);
@@ -71,7 +71,7 @@ public final class VerifyReadings implements AutoCloseable {
 
   /** A fence was passed. Called on the applier's thread, with the file standing right there. */
   public void fired(Fence fence, long position) {
-    if (fence.hasVerify()) {
+    if (fence.getVerify().getAsker() != 0) {
       latest = new Latest(fence.getVerify().getAsker(), System.nanoTime());
     }
     if (!fence.hasVerify() || isOver(fence.getId())) {

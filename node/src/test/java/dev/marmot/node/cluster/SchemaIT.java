@@ -71,7 +71,28 @@ class SchemaIT {
           .isEqualTo("1|first|late\n2|meanwhile|");
       assertThat(Run.marmot(cluster.node(1), "conflicts", "--json").text()).isEmpty();
       holdsUntilItIsTold(cluster);
+      rowsThatARebuildLeftOutWhileMarmotWasStopped_goEverywhere(cluster);
     }
+  }
+
+  private static void rowsThatARebuildLeftOutWhileMarmotWasStopped_goEverywhere(Cluster cluster)
+      throws Exception {
+    NodeProcess third = cluster.node(3);
+    third.kill();
+    Tools.sqlite(third.database(), REBUILD.replace("FROM t;", "FROM t WHERE id<>2;"));
+    Tools.sqlite(cluster.node(1).database(), "INSERT INTO t(id, v, n) VALUES(3, 'meanwhile', 1);");
+    third.start();
+    await("the comparison")
+        .atMost(Duration.ofSeconds(90))
+        .until(
+            () ->
+                third.logText().contains("leftOut=\"1\"")
+                    && !third.get("/readyz").body().contains("rebuilt"));
+    cluster.assertEqual();
+    assertThat(Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
+        .isEqualTo("a,meanwhile");
+    assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
+        .contains("\"value\":\"b\"");
   }
 
   /** The third node waits with a change of the first, and still sends what it writes itself. */

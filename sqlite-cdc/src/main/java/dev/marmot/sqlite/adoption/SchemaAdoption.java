@@ -3,6 +3,7 @@ package dev.marmot.sqlite.adoption;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.adoption.Recognised.Rows;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.hooks.HookSql;
@@ -46,16 +47,15 @@ final class SchemaAdoption {
    */
   KnownFile write(KnownFile known, LongSupplier ids) throws SQLException {
     for (Recognised.Table table : file.tables()) {
-      if (table.rebuilt()) {
+      if (table.rebuilt() && options.keeps(SchemaRule.LOG_FOLLOWS_THE_TABLE)) {
         follow(table);
       }
     }
-    differing.log();
+    if (options.keeps(SchemaRule.DIFFERING_ROWS_ARE_SENT)) {
+      differing.log();
+    }
     for (Recognised.Table table : file.tables()) {
-      // Where nothing tells which rows changed, all are sent: none must be missing elsewhere.
-      if (table.rows() == Rows.NEW || table.rows() == Rows.UNCERTAIN) {
-        Statements.execute(connection, HookSql.logAllKeys(table.table()));
-      }
+      logUnknown(table, ids);
     }
     long position = Bookkeeping.load(connection).position();
     List<Step> steps = SchemaSteps.between(known.schema(), file.schema());
@@ -76,6 +76,18 @@ final class SchemaAdoption {
     SchemaMemory.save(connection, now);
     MissingObjects.forgetMade(connection);
     return now;
+  }
+
+  /** Where nothing tells which rows changed, all are sent: none must be missing elsewhere. */
+  private void logUnknown(Recognised.Table table, LongSupplier ids) throws SQLException {
+    boolean uncertain = table.rows() == Rows.UNCERTAIN;
+    if ((table.rows() == Rows.NEW && options.keeps(SchemaRule.NEW_ROWS_ARE_SENT))
+        || (uncertain && options.keeps(SchemaRule.UNCERTAIN_ROWS_ARE_SENT))) {
+      Statements.execute(connection, HookSql.logAllKeys(table.table()));
+    }
+    if (uncertain && table.rebuilt() && options.keeps(SchemaRule.UNCERTAIN_TABLES_ARE_COMPARED)) {
+      UncertainTable.note(connection, table.id(), ids.getAsLong());
+    }
   }
 
   /** What is pending of a rebuilt table is logged under the number that its new hooks have. */

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.adoption;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.SchemaCodec;
 import dev.marmot.sqlite.conversion.SchemaConversion;
@@ -142,7 +143,9 @@ public final class SchemaFollower {
         keep(merged.conflicts(), next, change);
       }
       if (known.pending().stream().anyMatch(own -> own.id() == next.id())) {
-        differing.addAll(SchemaMerge.changedByBoth(next, ordered));
+        if (options.keeps(SchemaRule.LATER_AUTHOR_SENDS_ALL)) {
+          differing.addAll(SchemaMerge.changedByBoth(next, ordered));
+        }
         if (othersWrote(next.seen(), change.origin())) {
           differing.addAll(UniqueRules.looser(merged.schema(), ordered));
         }
@@ -181,7 +184,8 @@ public final class SchemaFollower {
    * @param change what it comes from, for the rows that it takes away
    */
   KnownFile follow(FileSchema ordered, OrderedSchema change) throws SQLException {
-    FileSchema next = known.behind(ordered);
+    FileSchema next =
+        options.keeps(SchemaRule.PENDING_STAYS_ON_TOP) ? known.behind(ordered) : ordered;
     Header header = known.header();
     Map<Long, Long> numbers = known.numbers();
     if (!next.hasContentOf(known.schema()) || !MissingObjects.list(connection).isEmpty()) {
@@ -197,7 +201,9 @@ public final class SchemaFollower {
   private void convert(FileSchema next, OrderedSchema change) throws SQLException {
     try (DroppedRows dropped = new DroppedRows(connection, options, known, change)) {
       for (MigratedTable table : known.schema().tables().values()) {
-        dropped.keepUnseen(table, next, prepared.unseen().of(table));
+        if (options.keeps(SchemaRule.UNSEEN_ROWS_ARE_KEPT)) {
+          dropped.keepUnseen(table, next, prepared.unseen().of(table));
+        }
       }
       FileSchema present = prepared.tables().takeOver();
       warnOfLock(prepared.tables().locked(), change.position());

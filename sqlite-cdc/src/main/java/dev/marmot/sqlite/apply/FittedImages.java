@@ -33,7 +33,9 @@ final class FittedImages {
       schema = present;
       fits =
           new PerShape<>(
-              shape -> ImageFit.of(shape, present, name -> tracker.tables().shape(name)));
+              shape ->
+                  ImageFit.of(
+                      shape, present, tracker.ordered(), name -> tracker.tables().shape(name)));
     }
     return fits.of(image.shape());
   }

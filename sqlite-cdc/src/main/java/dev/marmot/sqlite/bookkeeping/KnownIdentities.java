@@ -31,6 +31,7 @@ final class KnownIdentities implements AutoCloseable {
   private final Query content;
   private long known = UNKNOWN;
   private @Nullable FileSchema schema;
+  private FileSchema ordered = FileSchema.EMPTY;
   private Set<Long> strictAlone = Set.of();
 
   KnownIdentities(Connection connection) throws SQLException {
@@ -58,10 +59,9 @@ final class KnownIdentities implements AutoCloseable {
               known = row.number(0);
               FileSchema file = SchemaCodec.decode(row.bytes(1));
               schema = file;
-              strictAlone =
-                  Arrays.equals(row.bytes(1), row.bytes(2))
-                      ? Set.of()
-                      : UniqueRules.looser(SchemaCodec.decode(row.bytes(2)), file);
+              boolean same = Arrays.equals(row.bytes(1), row.bytes(2));
+              ordered = same ? file : SchemaCodec.decode(row.bytes(2));
+              strictAlone = same ? Set.of() : UniqueRules.looser(ordered, file);
             });
     FileSchema read = schema;
     return read == null ? tables : IdentifiedTables.of(tables, read);
@@ -70,6 +70,11 @@ final class KnownIdentities implements AutoCloseable {
   /** What was read; empty while the application is changing the schema. */
   Optional<FileSchema> schema() {
     return Optional.ofNullable(schema);
+  }
+
+  /** The same without the changes that are not ordered yet. */
+  FileSchema ordered() {
+    return ordered;
   }
 
   /** Ids of the tables in which only this file refuses to have a value twice, so far. */

@@ -1,15 +1,22 @@
 package dev.marmot.sqlite.bookkeeping;
 
 import java.time.Duration;
+import java.util.Set;
 
 /**
  * How schema changes replicate. Immutable.
  *
  * @param gap a schema has to stand still for so long before its change is taken for complete
  * @param longestLock what would keep the application from writing for longer is done in short steps
+ * @param leftOut none, except in the simulation
  */
-public record SchemaPace(Duration gap, Duration longestLock) {
+public record SchemaPace(Duration gap, Duration longestLock, Set<SchemaRule> leftOut) {
   public static final Duration LONGEST_LOCK = Duration.ofSeconds(1);
+
+  /** With all rules. */
+  public SchemaPace(Duration gap, Duration longestLock) {
+    this(gap, longestLock, Set.of());
+  }
 
   /** With the usual steps. */
   public SchemaPace(Duration gap) {

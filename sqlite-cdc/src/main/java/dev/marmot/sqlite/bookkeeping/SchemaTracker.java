@@ -94,6 +94,11 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     return identities.flatMap(KnownIdentities::schema);
   }
 
+  /** The same without the changes that are not ordered yet, as long as it is known. */
+  public FileSchema ordered() {
+    return identities.map(KnownIdentities::ordered).orElse(FileSchema.EMPTY);
+  }
+
   /**
    * Whether rows of the table must meet a UNIQUE rule here that the order log has not brought to
    * the others yet.

@@ -158,4 +158,9 @@ public record StoreOptions(
         Duration.ofSeconds(1),
         InstantSource.system());
   }
+
+  /** True, except in the simulation. */
+  public boolean keeps(SchemaRule rule) {
+    return schema.isEmpty() || !schema.get().leftOut().contains(rule);
+  }
 }

@@ -56,7 +56,8 @@ public final class ImageFit {
     this.lost = Set.of();
   }
 
-  private ImageFit(TableShape from, TableShape to, int[] keys, MigratedTable table) {
+  private ImageFit(
+      TableShape from, TableShape to, int[] keys, MigratedTable table, MigratedTable common) {
     this.to = to;
     this.gone = false;
     this.sameShape = from.equals(to);
@@ -64,9 +65,16 @@ public final class ImageFit {
     this.targets = new ArrayList<>();
     Map<Long, Integer> sources = sources(from);
     Set<Long> notNull = table.notNull();
+    Set<Long> stillNotNull = common.notNull();
     for (long id : ids(to).subList(to.keyColumns().size(), ids(to).size())) {
-      SqliteValue fill = table.column(id).map(MigratedColumn::fill).orElse(SqliteValue.Null.NULL);
-      targets.add(new Target(sources.getOrDefault(id, -1), fill, notNull.contains(id)));
+      // Where only this file allows NULL so far, all others store the fill.
+      boolean filled = stillNotNull.contains(id);
+      SqliteValue fill =
+          (filled ? common : table)
+              .column(id)
+              .map(MigratedColumn::fill)
+              .orElse(SqliteValue.Null.NULL);
+      targets.add(new Target(sources.getOrDefault(id, -1), fill, filled || notNull.contains(id)));
     }
     this.lost = new HashSet<>();
     sources.forEach(
@@ -85,6 +93,19 @@ public final class ImageFit {
    */
   public static ImageFit of(
       TableShape from, FileSchema schema, Function<String, Optional<TableShape>> shapes) {
+    return of(from, schema, schema, shapes);
+  }
+
+  /**
+   * The same for a file that may have changes of its own.
+   *
+   * @param ordered the schema without them, which the others have when these images arrive
+   */
+  public static ImageFit of(
+      TableShape from,
+      FileSchema schema,
+      FileSchema ordered,
+      Function<String, Optional<TableShape>> shapes) {
     MigratedTable table = schema.tables().get(NameIds.table(from));
     if (table == null) {
       return GONE;
@@ -104,7 +125,7 @@ public final class ImageFit {
                 .toArray();
     return IntStream.of(keys).anyMatch(source -> source < 0)
         ? UNCHANGED
-        : new ImageFit(from, to, keys, table);
+        : new ImageFit(from, to, keys, table, ordered.tables().getOrDefault(table.id(), table));
   }
 
   /** Where the columns are, by identity. */

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.adoption.MissingObjects.Missing;
 import dev.marmot.sqlite.adoption.SchemaHistory;
 import dev.marmot.sqlite.adoption.SchemaHistory.Made;
 import dev.marmot.sqlite.adoption.SchemaMemory;
+import dev.marmot.sqlite.adoption.UncertainTable;
 import dev.marmot.sqlite.conversion.PlannedChange;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -73,6 +74,24 @@ public final class SchemaView implements SchemaPreview {
     return sides.status().read("read what cannot be created", MissingObjects::list);
   }
 
+  /** Tables of which other nodes may still have rows that a rebuild here has left out. */
+  public List<UncertainTable> uncertain() {
+    return watch()
+        .map(
+            file ->
+                sides
+                    .status()
+                    .read(
+                        "read which tables are to be compared",
+                        in -> UncertainTable.list(in, file.known().schema())))
+        .orElse(List.of());
+  }
+
+  /** They have none. */
+  public void compared(UncertainTable table) {
+    sides.status().walk("note a comparison", table::forget);
+  }
+
   /** Tries again to create them. Belongs to the applier thread. */
   public void complete(long position) {
     if (!missing().isEmpty()) {
@@ -116,6 +135,11 @@ public final class SchemaView implements SchemaPreview {
       warnings.add(
           "%s %s of another node cannot be created here: %s; see marmot schema"
               .formatted(object.type(), object.name(), object.reason()));
+    }
+    for (UncertainTable table : uncertain()) {
+      warnings.add(
+          "table %s was rebuilt while Marmot did not see it: rows that were left out may be on other nodes until all have compared it"
+              .formatted(table.name()));
     }
     return warnings;
   }

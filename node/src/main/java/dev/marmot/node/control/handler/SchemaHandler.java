@@ -41,6 +41,7 @@ record SchemaHandler(SchemaMode mode, SqliteReplicaStore store, Replicator repli
         .setMissing(schema.missing().size())
         .setWaiting(replicator.hold().waiting().map(Waiting::what).orElse(""))
         .setChangingMillis(schema.changingFor().toMillis())
+        .setUncertain(store.schema().uncertain().size())
         .setConverting(schema.converting())
         .build();
   }

@@ -113,6 +113,7 @@ public final class Applier {
     if (!schema.isEmpty() && !observer.mayFollow(schema)) {
       return retried;
     }
+    observer.writing(); // not in between: tools take tables without their rows for half a migration
     // In transactions of their own, before the rows that were written under it: repeated after a
     // crash in between, they do nothing.
     for (OrderedSchema change : schema) {
@@ -162,6 +163,7 @@ public final class Applier {
     if (echoes.isEmpty()) {
       return false;
     }
+    observer.writing();
     write(List.of());
     return true;
   }
@@ -178,7 +180,6 @@ public final class Applier {
    * @param behind entries behind all that wait
    */
   private void write(List<Plan.Entry> behind) {
-    observer.writing();
     Batch batch;
     try {
       batch = transact(echoes.next(), behind);

@@ -13,9 +13,12 @@ import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.adoption.UncertainTable;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -25,6 +28,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A server: its application, its file, and Marmot while it runs. Confined to the test's thread. */
@@ -41,7 +47,7 @@ final class MigratingNode implements AutoCloseable {
   private final Path file;
   private final SharedLogs logs;
   private final InstantSource clock;
-  private final boolean inSteps;
+  private final SchemaPace pace;
   private final Epochs epochs = new Epochs();
 
   /** Whether schema changes wait here until somebody lets them be made. */
@@ -60,16 +66,16 @@ final class MigratingNode implements AutoCloseable {
       Origin origin) {}
 
   /**
-   * @param inSteps whether even small tables are filled beforehand
+   * @param pace says whether its tables are converted in steps
    */
   MigratingNode(
       int id,
       Path file,
       SharedLogs logs,
       InstantSource clock,
-      boolean inSteps,
+      SchemaPace pace,
       RandomApplication application) {
-    this.inSteps = inSteps;
+    this.pace = pace;
     this.id = id;
     this.file = file;
     this.logs = logs;
@@ -93,9 +99,7 @@ final class MigratingNode implements AutoCloseable {
   void start() {
     StoreOptions options =
         new StoreOptions("n" + id, TablePatterns.NONE, 100_000, Duration.ofSeconds(1), clock)
-            .withSchema(
-                new SchemaPace(
-                    Duration.ofMillis(25), inSteps ? Duration.ZERO : Duration.ofHours(1)));
+            .withSchema(pace);
     SqliteReplicaStore real = SqliteReplicaStore.open(file, options);
     Interrupted interrupted = new Interrupted(application::synced);
     ReplicaStore store = interrupted.around(real);
@@ -219,6 +223,31 @@ final class MigratingNode implements AutoCloseable {
             life.copy().committed(LogId.ORDER),
             life.origin().progress().inFlight(),
             life.store().state().lastOf(id).maxSeq());
+  }
+
+  /**
+   * What {@code LeftOutRows} does by calls between nodes, while all stand at one position.
+   *
+   * @return whether there was anything to compare
+   */
+  boolean compare(List<MigratingNode> all) {
+    SqliteReplicaStore store = life().store();
+    List<UncertainTable> tables = store.schema().uncertain();
+    for (UncertainTable table : tables) {
+      Map<Long, RowImage> lacking = new TreeMap<>();
+      all.forEach(node -> node.read(table, row -> lacking.put(row.keyHash(), row)));
+      read(table, row -> lacking.remove(row.keyHash()));
+      if (store.resend(List.copyOf(lacking.values())) == 0) {
+        store.schema().compared(table);
+      }
+    }
+    return !tables.isEmpty();
+  }
+
+  private void read(UncertainTable table, Consumer<RowImage> reader) {
+    try (Reading reading = life().store().openRead()) {
+      reading.rows(table.name(), hash -> true, reader);
+    }
   }
 
   List<LoggedConflict> conflicts() {

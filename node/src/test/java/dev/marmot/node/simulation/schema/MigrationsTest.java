@@ -1,11 +1,16 @@
 package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Schema changes in random schedules. {@code -Dseed=} runs one again; long runs: {@code
@@ -29,6 +34,32 @@ final class MigrationsTest {
       installs += run(seed).installs();
     }
     assertThat(installs).isPositive();
+  }
+
+  /** 768: a NULL arrived where only that file's own change, not ordered yet, allowed one. */
+  @ParameterizedTest
+  @ValueSource(longs = {768})
+  void schedulesThatFailed_passNow(long seed) throws Exception {
+    run(seed);
+  }
+
+  /** When schedules change, these seeds have to be searched again. */
+  @ParameterizedTest
+  @CsvSource({
+    "DIFFERING_ROWS_ARE_SENT, 21",
+    "NEW_ROWS_ARE_SENT, 7",
+    "UNCERTAIN_ROWS_ARE_SENT, 208",
+    "UNCERTAIN_TABLES_ARE_COMPARED, 236",
+    "LOG_FOLLOWS_THE_TABLE, 5",
+    "PENDING_STAYS_ON_TOP, 107",
+    "UNSEEN_ROWS_ARE_KEPT, 30",
+    "LATER_AUTHOR_SENDS_ALL, 2"
+  })
+  void ruleThatIsLeftOut_isMissed(SchemaRule rule, long seed) throws Exception {
+    run(seed);
+    Path place = Files.createDirectory(directory.resolve("without"));
+    assertThatThrownBy(() -> new MigrationsTrial(seed, rule).run(place))
+        .isInstanceOf(AssertionError.class);
   }
 
   private MigrationsTrial run(long seed) throws Exception {

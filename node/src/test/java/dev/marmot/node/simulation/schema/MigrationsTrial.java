@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -30,9 +33,11 @@ final class MigrationsTrial {
   private final List<String> trace = new ArrayList<>();
   private final Map<Integer, String> places = new HashMap<>();
   private final boolean faults;
+  private final Set<SchemaRule> leftOut;
   private int installs;
 
-  MigrationsTrial(long seed) {
+  MigrationsTrial(long seed, SchemaRule... leftOut) {
+    this.leftOut = Set.of(leftOut);
     this.random = new Random(seed);
     this.faults = random.nextInt(4) > 0;
   }
@@ -57,10 +62,11 @@ final class MigrationsTrial {
     try {
       for (int id = 1; id <= 3; id++) {
         Path file = place.resolve("n" + id + ".db");
-        // Of a table that is rebuilt around a crash, nobody can tell which rows were left out.
-        RandomApplication application =
-            new RandomApplication(id, file, !faults, random, trace::add);
-        nodes.add(new MigratingNode(id, file, logs, clock, id == 2, application));
+        SchemaPace pace =
+            new SchemaPace(
+                Duration.ofMillis(25), id == 2 ? Duration.ZERO : Duration.ofHours(1), leftOut);
+        RandomApplication application = new RandomApplication(id, file, random, trace::add);
+        nodes.add(new MigratingNode(id, file, logs, clock, pace, application));
       }
       nodes.forEach(MigratingNode::start);
       long now = 0;
@@ -98,6 +104,9 @@ final class MigrationsTrial {
         logs.commitOne(random);
       }
     } else if (!node.isUp()) {
+      if (random.nextInt(3) == 0) {
+        node.application.rebuild(); // as in a deployment that stops everything
+      }
       trace.add("n" + node.id + " starts");
       node.start();
     } else if (what == 9) {
@@ -155,7 +164,8 @@ final class MigrationsTrial {
         }
         note(node);
       }
-      if (nodes.stream().allMatch(MigratingNode::isQuiet)) {
+      if (nodes.stream().allMatch(MigratingNode::isQuiet)
+          && nodes.stream().noneMatch(node -> node.compare(nodes))) {
         return;
       }
     }

@@ -31,7 +31,7 @@ final class RandomApplication implements AutoCloseable {
 
   private final int node;
   private final Path file;
-  private final boolean leavesOut;
+
   private final RandomGenerator random;
   private final Consumer<String> trace;
   private Connection connection;
@@ -49,15 +49,13 @@ final class RandomApplication implements AutoCloseable {
   private Set<Long> durableRemoved = Set.of();
 
   /**
-   * @param leavesOut whether it deletes rows by rebuilding their table without them
    * @param trace is told what is run
    */
-  RandomApplication(
-      int node, Path file, boolean leavesOut, RandomGenerator random, Consumer<String> trace)
+  RandomApplication(int node, Path file, RandomGenerator random, Consumer<String> trace)
       throws SQLException {
     this.node = node;
     this.file = file;
-    this.leavesOut = leavesOut;
+
     this.random = random;
     this.trace = trace;
     this.connection = connect();
@@ -192,7 +190,7 @@ final class RandomApplication implements AutoCloseable {
     }
     String table = one(tables);
     List<String> columns = columns(table);
-    List<String> free = COLUMNS.stream().filter(name -> !columns.contains(name)).toList();
+    List<String> free = free(columns);
     String alter = "ALTER TABLE " + table;
     switch (random.nextInt(9)) {
       case 0, 1 -> {
@@ -237,6 +235,19 @@ final class RandomApplication implements AutoCloseable {
     }
   }
 
+  private static List<String> free(List<String> columns) {
+    return COLUMNS.stream().filter(name -> !columns.contains(name)).toList();
+  }
+
+  /** Begins to make a table anew, unless a migration is under way. */
+  void rebuild() throws SQLException {
+    List<String> tables = query(APPLICATIONS);
+    if (!isMigrating() && !tables.isEmpty()) {
+      String table = one(tables);
+      rebuild(table, columns(table), free(columns(table)));
+    }
+  }
+
   /** As tools do it, with a column that is dropped, renamed, computed, or new. */
   private void rebuild(String table, List<String> columns, List<String> free) throws SQLException {
     List<String> target = new ArrayList<>(List.of("id"));
@@ -265,7 +276,7 @@ final class RandomApplication implements AutoCloseable {
                     String.join(",", target),
                     String.join(",", source),
                     table,
-                    leavesOut ? random.nextInt(20) : -1),
+                    random.nextInt(2 * keys + 2)),
             "DROP TABLE " + table,
             "ALTER TABLE new__t RENAME TO " + table);
     if (random.nextInt(4) == 0) {

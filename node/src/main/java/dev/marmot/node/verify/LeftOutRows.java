@@ -1,0 +1,119 @@
+package dev.marmot.node.verify;
+
+import dev.marmot.node.control.LongWork;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.VerifyFence;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.adoption.UncertainTable;
+import dev.marmot.sqlite.store.SchemaView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the rows that a rebuild has left out while Marmot did not see it, and has them deleted
+ * everywhere (docs/internals/schema.md#adoption). At one position, and without what is pending
+ * anywhere, they are those that others have and this node lacks. Thread-safe.
+ */
+public final class LeftOutRows implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(LeftOutRows.class);
+  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final long LOOK_SECONDS = 2;
+
+  /** Each comparison reads all rows, and a node may be away for days. */
+  private static final long LONGEST_PAUSE_SECONDS = 600;
+
+  private final RaftNode raft;
+  private final NodeId self;
+  private final Replicator replicator;
+  private final SchemaView schema;
+  private final ScheduledExecutorService thread;
+
+  /** Both are confined to that thread. */
+  private long pauseSeconds = LOOK_SECONDS;
+
+  private long dueNanos = System.nanoTime();
+
+  public LeftOutRows(RaftNode raft, NodeId self, Replicator replicator, SchemaView schema) {
+    this.raft = raft;
+    this.self = self;
+    this.replicator = replicator;
+    this.schema = schema;
+    this.thread = JobThread.open(self + "-left-out");
+  }
+
+  public void start() {
+    var unused =
+        thread.scheduleWithFixedDelay(this::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void look() {
+    if (System.nanoTime() - dueNanos < 0) {
+      return;
+    }
+    try {
+      if (schema.uncertain().isEmpty() || compare()) {
+        pauseSeconds = LOOK_SECONDS;
+        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the node closes
+    } catch (ExecutionException | RuntimeException e) {
+      log.atInfo().addKeyValue("reason", Failures.reason(e)).log("rebuilt tables not compared");
+    }
+    dueNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(pauseSeconds);
+    pauseSeconds = Math.min(LONGEST_PAUSE_SECONDS, 2 * pauseSeconds);
+  }
+
+  /** Returns whether all nodes have answered, and none has such a row any more. */
+  private boolean compare() throws ExecutionException, InterruptedException {
+    replicator.flush().toCompletableFuture().get(); // the rebuild, and the rows that it has kept
+    int made = schema.made();
+    List<UncertainTable> tables = schema.uncertain();
+    // No operator has asked for this one: nobody sees or cancels it, and the daily one stays due.
+    try (Round round =
+        new Round(
+            raft,
+            self,
+            new LongWork().begin(ControlGrpc.getVerifyMethod()),
+            id -> Optional.empty())) {
+      round.compare(
+          fence ->
+              replicator.propose(
+                  fence.toBuilder().setVerify(VerifyFence.getDefaultInstance()).build()),
+          WAIT);
+      if (made != schema.made() || !schema.pending().isEmpty()) {
+        return false; // the names may mean other tables
+      }
+      tables.stream()
+          .filter(table -> round.having(table.name()).contains(self.value()))
+          .forEach(table -> settle(table, round));
+    }
+    return schema.uncertain().isEmpty();
+  }
+
+  private void settle(UncertainTable table, Round round) {
+    long rows = new Repair(self.value(), round).deleteLacking(table.name());
+    log.atInfo()
+        .addKeyValue("table", table.name())
+        .addKeyValue("leftOut", rows)
+        .log("rebuilt table compared");
+    if (rows == 0 && round.allHave(table.name())) {
+      schema.compared(table);
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

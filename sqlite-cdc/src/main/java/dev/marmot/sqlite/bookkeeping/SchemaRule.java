@@ -1,0 +1,26 @@
+package dev.marmot.sqlite.bookkeeping;
+
+/**
+ * Rules of schema changes that the simulation leaves out one by one, to show that it would notice
+ * (docs/decisions/0008-rules-can-be-left-out.md). A node keeps all.
+ */
+public enum SchemaRule {
+
+  /** Rows that differ from what the pin shows are sent. */
+  DIFFERING_ROWS_ARE_SENT,
+  /** The rows that a new table got before it had hooks are sent. */
+  NEW_ROWS_ARE_SENT,
+  /** Without a pin, all rows of a changed table are sent. */
+  UNCERTAIN_ROWS_ARE_SENT,
+  /** Without a pin, other nodes are asked which rows a rebuild has left out. */
+  UNCERTAIN_TABLES_ARE_COMPARED,
+  /** What was pending of a rebuilt table still is. */
+  LOG_FOLLOWS_THE_TABLE,
+  /** Own changes that are not ordered yet stay on top of those of others. */
+  PENDING_STAYS_ON_TOP,
+  /** Rows that go with a table, and that its dropper had not seen, go to the conflict log. */
+  UNSEEN_ROWS_ARE_KEPT,
+
+  /** Of two that changed a table differently, the later one sends all its rows. */
+  LATER_AUTHOR_SENDS_ALL
+}
