@@ -14,10 +14,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +38,7 @@ final class Echoes {
   private final Outlook outlook;
   private final ProtocolRules rules;
   private final Deque<Plan.Entry> waiting = new ArrayDeque<>();
-  private final Set<Long> keys = new HashSet<>();
+  private KeyHashMap<Boolean> keys = new KeyHashMap<>();
   private int rows;
   private long sinceNanos;
   private long keptUntil;
@@ -109,7 +107,7 @@ final class Echoes {
         .anyMatch(
             row ->
                 row.over()
-                    || (!keys.contains(row.keyHash()) && window.isUnseen(changes, row, rules))
+                    || (keys.get(row.keyHash()) == null && window.isUnseen(changes, row, rules))
                     || (others && outlook.hasUniqueIndexes(row.table())));
   }
 
@@ -147,7 +145,7 @@ final class Echoes {
       List<Action> actions = new ArrayList<>();
       for (Action action : entry.actions()) {
         ChangeSet changes = ((Action.Apply) action).changes().keysOnly();
-        changes.rows().forEach(row -> keys.add(row.keyHash()));
+        changes.rows().forEach(row -> keys.put(row.keyHash(), true));
         last.put(self, changes.applied());
         actions.add(new Action.Apply(changes));
       }
@@ -187,7 +185,7 @@ final class Echoes {
       rows -= waiting.removeFirst().rows();
     }
     if (isEmpty()) {
-      keys.clear();
+      keys = new KeyHashMap<>();
       ahead = null;
     }
   }

@@ -7,10 +7,8 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class WriterWindow {
   private final int capacity;
   private final Deque<WriterEntry> entries = new ArrayDeque<>();
-  private final Map<Long, WriterEntry> newest = new HashMap<>();
+  private final KeyHashMap<WriterEntry> newest = new KeyHashMap<>();
   private long start;
   private int keys;
 
