@@ -2,15 +2,11 @@ package dev.marmot.sqlite.codec;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
-import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import dev.marmot.proto.v1.ChangeSetRows;
-import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.TableRows;
-import dev.marmot.proto.v1.Value;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
-import dev.marmot.sqlite.TableShape.Ids;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -59,8 +55,8 @@ public final class ChangeSetCodec {
 
   /** Compresses rows that stay in this file (parked, held, conflicts), whatever their size. */
   public static byte[] encodeUnbounded(List<RowImage> rows) {
-    ChangeSetRows message = message(rows);
-    int size = message.getSerializedSize();
+    List<Group> groups = groups(rows);
+    long size = groups.stream().mapToLong(group -> RowEncoder.fieldSize(group.size)).sum();
     if (size > MAX_RAW_BYTES) {
       throw new CodecException(
           "cannot encode rows of table "
@@ -71,7 +67,11 @@ public final class ChangeSetCodec {
               + MAX_RAW_BYTES
               + " are allowed; shorten the values, or exclude the table");
     }
-    return Zstd.compress(message.toByteArray(), LEVEL);
+    byte[] raw = new byte[(int) size];
+    CodedOutputStream out = CodedOutputStream.newInstance(raw);
+    groups.forEach(group -> group.writeTo(out));
+    out.checkNoSpaceLeft();
+    return Zstd.compress(raw, LEVEL);
   }
 
   /**
@@ -101,10 +101,7 @@ public final class ChangeSetCodec {
       if (claimed > 2 * Slicer.PIECE_BYTES) {
         FrameSize.checkRoom(FrameSize.of(frame, (int) claimed));
       }
-      // The values are cut out of these bytes once, when they become values of rows.
-      CodedInputStream raw = CodedInputStream.newInstance(Zstd.decompress(frame, (int) claimed));
-      raw.enableAliasing(true);
-      return rows(ChangeSetRows.parseFrom(raw));
+      return new RowDecoder(Zstd.decompress(frame, (int) claimed)).read();
     } catch (ZstdException | IOException e) {
       throw new CodecException(
           "cannot decode rows: the frame of "
@@ -114,110 +111,67 @@ public final class ChangeSetCodec {
     }
   }
 
-  private static ChangeSetRows message(List<RowImage> rows) {
-    Map<TableShape, TableRows.Builder> tables = new LinkedHashMap<>();
+  private static List<Group> groups(List<RowImage> rows) {
+    Map<TableShape, List<RowImage>> byShape = new LinkedHashMap<>();
     TableShape shape = null;
-    TableRows.Builder table = null;
+    List<RowImage> same = null;
     for (RowImage image : rows) {
-      if (table == null || !Objects.equals(image.shape(), shape)) {
+      if (same == null || !Objects.equals(image.shape(), shape)) {
         shape = image.shape();
-        table = tables.computeIfAbsent(shape, ChangeSetCodec::table);
+        same = byShape.computeIfAbsent(shape, first -> new ArrayList<>());
       }
-      table.addRows(row(image));
+      same.add(image);
     }
-    ChangeSetRows.Builder message = ChangeSetRows.newBuilder();
-    tables.values().forEach(message::addTables);
-    return message.build();
+    return byShape.values().stream().map(Group::new).toList();
   }
 
-  private static TableRows.Builder table(TableShape shape) {
-    return TableRows.newBuilder()
-        .setTable(shape.table())
-        .setRowidKey(shape.rowidKey())
-        .addAllKeyColumns(shape.keyColumns())
-        .addAllColumns(shape.columns())
-        .setId(shape.ids().table())
-        .addAllColumnIds(shape.ids().columns());
-  }
+  /**
+   * Rows of one shape, as a {@code TableRows} message with its fields in the order of their
+   * numbers.
+   */
+  private static final class Group {
+    private final TableRows names;
+    private final List<RowImage> rows;
+    private final long[] rowSizes;
+    private final TableRows ids;
+    private final long size;
 
-  private static Row row(RowImage image) {
-    Row.Builder row =
-        Row.newBuilder()
-            .setTombstone(image.tombstone())
-            .setOver(image.over())
-            .setKeyHash(image.keyHash())
-            .setInserted(image.inserted())
-            .setResent(image.resent())
-            .setMovable(image.movable());
-    for (SqliteValue value : image.key()) {
-      row.addKey(ValueCodec.encode(value));
+    Group(List<RowImage> rows) {
+      TableShape shape = rows.get(0).shape();
+      this.rows = rows;
+      names =
+          TableRows.newBuilder()
+              .setTable(shape.table())
+              .setRowidKey(shape.rowidKey())
+              .addAllKeyColumns(shape.keyColumns())
+              .addAllColumns(shape.columns())
+              .build();
+      ids =
+          TableRows.newBuilder()
+              .setId(shape.ids().table())
+              .addAllColumnIds(shape.ids().columns())
+              .build();
+      rowSizes = new long[rows.size()];
+      long all = 0;
+      for (int i = 0; i < rowSizes.length; i++) {
+        rowSizes[i] = RowEncoder.size(rows.get(i));
+        all += RowEncoder.fieldSize(rowSizes[i]);
+      }
+      size = all + names.getSerializedSize() + ids.getSerializedSize();
     }
-    for (SqliteValue value : image.values()) {
-      row.addValues(ValueCodec.encode(value));
-    }
-    return row.build();
-  }
 
-  private static List<RowImage> rows(ChangeSetRows message) {
-    List<RowImage> rows = new ArrayList<>();
-    for (TableRows table : message.getTablesList()) {
-      TableShape shape =
-          new TableShape(
-              table.getTable(),
-              table.getRowidKey(),
-              List.copyOf(table.getKeyColumnsList()),
-              List.copyOf(table.getColumnsList()),
-              ids(table));
-      for (Row row : table.getRowsList()) {
-        rows.add(image(shape, row));
+    void writeTo(CodedOutputStream out) {
+      try {
+        RowEncoder.beginField(out, ChangeSetRows.TABLES_FIELD_NUMBER, size);
+        names.writeTo(out);
+        for (int i = 0; i < rowSizes.length; i++) {
+          RowEncoder.beginField(out, TableRows.ROWS_FIELD_NUMBER, rowSizes[i]);
+          RowEncoder.write(out, rows.get(i));
+        }
+        ids.writeTo(out);
+      } catch (IOException e) {
+        throw new IllegalStateException("rows take more bytes than were counted", e);
       }
     }
-    return rows;
-  }
-
-  private static Ids ids(TableRows table) {
-    int named = table.getKeyColumnsCount() + table.getColumnsCount();
-    if (table.getColumnIdsCount() != 0 && table.getColumnIdsCount() != named) {
-      throw new CodecException(
-          "cannot decode rows: %d columns have %d ids".formatted(named, table.getColumnIdsCount()));
-    }
-    return table.getId() == 0 ? Ids.OF_NAMES : new Ids(table.getId(), table.getColumnIdsList());
-  }
-
-  private static RowImage image(TableShape shape, Row row) {
-    int keys = shape.rowidKey() ? 1 : shape.keyColumns().size();
-    int values = row.getTombstone() ? 0 : shape.columns().size();
-    if (row.getKeyCount() != keys || row.getValuesCount() != values) {
-      throw new CodecException(
-          "cannot decode a row of table "
-              + shape.table()
-              + ": it has "
-              + row.getKeyCount()
-              + " key values and "
-              + row.getValuesCount()
-              + " others where its shape has "
-              + keys
-              + " and "
-              + values
-              + "; it must be fetched again");
-    }
-    return new RowImage(
-        shape,
-        decode(row.getKeyList()),
-        decode(row.getValuesList()),
-        row.getTombstone(),
-        row.getOver(),
-        row.getKeyHash(),
-        row.getInserted(),
-        row.getResent(),
-        row.getMovable());
-  }
-
-  private static List<SqliteValue> decode(List<Value> values) {
-    SqliteValue[] decoded = new SqliteValue[values.size()];
-    for (int i = 0; i < decoded.length; i++) {
-      decoded[i] = ValueCodec.decode(values.get(i));
-    }
-    return List.of(decoded);
   }
 }

@@ -43,7 +43,11 @@ public final class Slicer {
 
   /** The same for several rows. */
   public static long rawBytes(List<RowImage> rows) {
-    return rows.stream().mapToLong(Slicer::rawBytes).sum();
+    long size = 0;
+    for (RowImage row : rows) {
+      size += rawBytes(row);
+    }
+    return size;
   }
 
   /** About how many uncompressed bytes the image takes; never less than its values. */
@@ -53,8 +57,8 @@ public final class Slicer {
 
   private static long bytes(List<SqliteValue> values) {
     long size = 0;
-    for (SqliteValue value : values) {
-      size += VALUE_OVERHEAD + bytes(value);
+    for (int i = 0; i < values.size(); i++) {
+      size += VALUE_OVERHEAD + bytes(values.get(i));
     }
     return size;
   }

@@ -3,14 +3,22 @@ package dev.marmot.sqlite.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.Zstd;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.marmot.proto.v1.ChangeSetRows;
+import dev.marmot.proto.v1.Row;
+import dev.marmot.proto.v1.TableRows;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.TableShape.Ids;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -27,6 +35,54 @@ final class ChangeSetCodecTest {
       List<RowImage> back = ChangeSetCodec.decode(ChangeSetCodec.encode(rows));
       assertThat(byShape(back)).as("seed=%d", seed).isEqualTo(byShape(rows));
     }
+  }
+
+  @Test
+  void encode_writesTheBytesOfTheGeneratedCode() throws IOException {
+    for (long seed = 0; seed < 200; seed++) {
+      List<RowImage> rows = randomRows(new SplittableRandom(seed));
+      byte[] raw = raw(rows);
+      ChangeSetRows message = ChangeSetRows.parseFrom(raw);
+      assertThat(message.toByteArray()).as("seed=%d", seed).isEqualTo(raw);
+      assertThat(byShape(rowsOf(message))).as("seed=%d", seed).isEqualTo(byShape(rows));
+    }
+  }
+
+  /** Nodes of all versions must pass over the same change sets, and read the others alike. */
+  @Test
+  void decode_ofChangedBytes_agreesWithTheGeneratedCode() {
+    int read = 0;
+    for (long seed = 0; seed < 20_000; seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
+      List<SqliteValue> values =
+          List.of(new SqliteValue.Real(seed), new SqliteValue.Text(new byte[] {8, 1}));
+      RowImage row =
+          new RowImage(
+              NOTES,
+              List.of(new SqliteValue.Int(seed)),
+              values,
+              false,
+              random.nextBoolean(),
+              seed % 3,
+              random.nextBoolean(),
+              random.nextBoolean(),
+              random.nextBoolean());
+      byte[] raw = raw(List.of(row, row.keyOnly()));
+      assertThat(readByGeneratedCode(raw)).contains(List.of(row, row.keyOnly()));
+      for (int changes = random.nextInt(1, 3); changes > 0; changes--) {
+        raw[random.nextInt(raw.length)] = (byte) random.nextInt(-20, 80);
+      }
+      byte[] frame = Zstd.compress(raw);
+      Optional<List<RowImage>> expected = readByGeneratedCode(raw);
+      if (expected.isPresent()) {
+        read++;
+        assertThat(ChangeSetCodec.decode(frame)).as("seed=%d", seed).isEqualTo(expected.get());
+      } else {
+        assertThatThrownBy(() -> ChangeSetCodec.decode(frame), "seed=%d", seed)
+            .isInstanceOf(CodecException.class);
+      }
+    }
+    assertThat(read).isBetween(2_000, 18_000);
   }
 
   @Test
@@ -177,5 +233,59 @@ final class ChangeSetCodecTest {
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = (byte) random.nextInt(256);
     }
+  }
+
+  private static byte[] raw(List<RowImage> rows) {
+    byte[] frame = ChangeSetCodec.encode(rows);
+    return Zstd.decompress(frame, (int) Zstd.getFrameContentSize(frame));
+  }
+
+  private static Optional<List<RowImage>> readByGeneratedCode(byte[] raw) {
+    try {
+      return Optional.of(ChangeSetRows.parseFrom(raw))
+          .filter(message -> message.getTablesList().stream().allMatch(ChangeSetCodecTest::fits))
+          .map(ChangeSetCodecTest::rowsOf);
+    } catch (InvalidProtocolBufferException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean fits(TableRows table) {
+    int keys = table.getRowidKey() ? 1 : table.getKeyColumnsCount();
+    return List.of(0, table.getKeyColumnsCount() + table.getColumnsCount())
+            .contains(table.getColumnIdsCount())
+        && table.getRowsList().stream()
+            .allMatch(
+                row ->
+                    row.getKeyCount() == keys
+                        && row.getValuesCount()
+                            == (row.getTombstone() ? 0 : table.getColumnsCount()));
+  }
+
+  private static List<RowImage> rowsOf(ChangeSetRows message) {
+    List<RowImage> rows = new ArrayList<>();
+    for (TableRows table : message.getTablesList()) {
+      TableShape shape =
+          new TableShape(
+              table.getTable(),
+              table.getRowidKey(),
+              List.copyOf(table.getKeyColumnsList()),
+              List.copyOf(table.getColumnsList()),
+              table.getId() == 0 ? Ids.OF_NAMES : new Ids(table.getId(), table.getColumnIdsList()));
+      for (Row row : table.getRowsList()) {
+        rows.add(
+            new RowImage(
+                shape,
+                row.getKeyList().stream().map(ValueCodec::decode).toList(),
+                row.getValuesList().stream().map(ValueCodec::decode).toList(),
+                row.getTombstone(),
+                row.getOver(),
+                row.getKeyHash(),
+                row.getInserted(),
+                row.getResent(),
+                row.getMovable()));
+      }
+    }
+    return rows;
   }
 }

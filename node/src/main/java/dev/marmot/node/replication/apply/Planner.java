@@ -50,7 +50,9 @@ public final class Planner {
   private final ProtocolRules rules;
 
   /** Of the rows that were decoded for the plan that is being made. */
-  private long memory;
+  private long decodedBytes;
+
+  private long decodedRows;
 
   public Planner(OrderedLogs logs, ChunkIndex chunks, ProtocolRules rules) {
     this.logs = logs;
@@ -64,7 +66,8 @@ public final class Planner {
    * @param maxRows an entry is added to a plan while it has fewer rows than this
    */
   public Optional<Plan> next(ReplicaState state, int maxRows) {
-    memory = 0;
+    decodedBytes = 0;
+    decodedRows = 0;
     List<Plan.Entry> entries = new ArrayList<>();
     if (behindOwnFloor(state)) {
       return Optional.empty();
@@ -72,9 +75,9 @@ public final class Planner {
     OrderState order = new OrderState(state, rules);
     long newest = logs.committed(LogId.ORDER);
     int rows = 0;
-    long bytes = 0;
+
     for (long index = state.position() + 1;
-        index <= newest && rows < maxRows && bytes < MOST_BYTES;
+        index <= newest && rows < maxRows && decodedBytes < MOST_BYTES;
         index++) {
       OrderedLogs.Read read = logs.read(LogId.ORDER, index);
       if (read instanceof OrderedLogs.Unavailable && rules.keep(Rule.READ_SAYS_WHICH)) {
@@ -93,7 +96,7 @@ public final class Planner {
       }
       entries.add(new Plan.Entry(index, found.term(), actions.get()));
       rows += entries.get(entries.size() - 1).rows();
-      bytes += actions.get().stream().mapToLong(Planner::bytes).sum();
+
       if (actions.get().stream().anyMatch(Action::standsAlone)) {
         break;
       }
@@ -119,10 +122,6 @@ public final class Planner {
    */
   private boolean behindOwnFloor(ReplicaState state) {
     return rules.keep(Rule.OWN_FLOOR_HOLDS_BACK) && state.position() < Floors.needed(logs);
-  }
-
-  private static long bytes(Action action) {
-    return action instanceof Action.Apply apply ? Slicer.rawBytes(apply.changes().rows()) : 0;
   }
 
   /**
@@ -238,8 +237,9 @@ public final class Planner {
   /** Many small frames may stand for as much as a large one. */
   private List<RowImage> decode(byte[] frame) {
     List<RowImage> rows = ChangeSetCodec.decode(frame);
-    memory += Slicer.rawBytes(rows) + (long) ROW_BYTES * rows.size();
-    FrameSize.checkRoom(memory);
+    decodedBytes += Slicer.rawBytes(rows);
+    decodedRows += rows.size();
+    FrameSize.checkRoom(decodedBytes + ROW_BYTES * decodedRows);
     return rows;
   }
 
