@@ -141,8 +141,9 @@ final class LeadershipGate {
             (error, failure) -> {
               leaving.remove(log);
               if (error != null) {
-                logger
-                    .atWarn()
+                // A drain that fails says so itself. When all nodes are stopped, the last one tries
+                // one that has just gone, and nothing is wrong.
+                (drained ? logger.atInfo() : logger.atWarn())
                     .addKeyValue("log", log)
                     .addKeyValue("to", to)
                     .addKeyValue("reason", error)
