@@ -134,7 +134,7 @@
     if (down.length) {
       const who = down.map((member) => name(member.node)).join(", ");
       const since = Math.max(...down.map((member) => member.silentMillis));
-      return ["bad", `${who} ${down.length === 1 ? "is" : "are"} down${since ? ` since ${duration(since)}` : ""}`,
+      return ["bad", `${who} ${down.length === 1 ? "is" : "are"} down${since ? ` for ${duration(since)}` : ""}`,
         status.ready ? "The others replicate. What is written there meanwhile arrives when it is back."
                      : status.reasons[0] || "Nothing replicates now. Applications can write."];
     }
@@ -178,7 +178,7 @@
     return h("article", { class: "card node", id: "node-" + member.node },
       h("h2", {}, h("span", { class: "dot " + mood, "aria-hidden": true }), name(member.node), " ",
         h("span", { class: "tag" }, member.reachable ? (told.state || "STARTING").toLowerCase().replaceAll("_", " ")
-          : `down${member.silentMillis ? " since " + duration(member.silentMillis) : ""}`)),
+          : `down${member.silentMillis ? " for " + duration(member.silentMillis) : ""}`)),
       h("p", { class: "address" }, member.address),
       h("dl", { class: "big" },
         h("div", {}, h("dt", {}, "delay, median"), h("dd", { class: "number" }, millis(told.delayMedianMillis))),

@@ -139,6 +139,8 @@ final class Assembly {
     NodeControl control =
         late.is(control(node, health, verify, reset(directory, node, recovery), meters));
     peers.start(place(health));
+    List<Runnable> later =
+        List.of(recovery::start, returning::start, verify::start, conflicts::start, leftOut::start);
     parts
         .add(first)
         .start(
@@ -147,12 +149,7 @@ final class Assembly {
               keep(prepared, replicator, agreed, take);
               takePart(raft, first);
               replicator.start(raft, () -> leadsOrderLog(raft));
-              start(
-                  recovery::start,
-                  returning::start,
-                  verify::start,
-                  conflicts::start,
-                  leftOut::start);
+              later.forEach(Runnable::run);
             });
     admission.ifPresent(Admission::start);
     health.start();
@@ -181,10 +178,6 @@ final class Assembly {
   private SnapshotDonor donor(Replicator replicator, SqliteReplicaStore store) {
     return new SnapshotDonor(
         self.value(), replicator::donate, store::heldBackRows, () -> replicator.state().position());
-  }
-
-  private static void start(Runnable... watchers) {
-    List.of(watchers).forEach(Runnable::run);
   }
 
   private RegularVerify verify(RaftNode raft, Replicator replicator, VerifyReadings readings) {

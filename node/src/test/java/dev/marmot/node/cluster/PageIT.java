@@ -50,7 +50,7 @@ class PageIT {
       phone.picture("phone-dark");
       cluster.node(3).kill();
       shows(page, "#verdict", "n3 is down");
-      shows(page, "#node-3", "down since");
+      shows(page, "#node-3", "down for");
       page.picture("one-node-down");
     }
   }

@@ -21,6 +21,7 @@ class IdentitiesTest {
     Map<String, String> given = new HashMap<>();
     given.put("node-id", Integer.toString(node));
     given.put("db-path", "app.db");
+    given.put("insecure", "true");
     given.put("bootstrap", "1@a:1,2@b:1");
     for (int i = 0; i < options.length; i += 2) {
       given.put(options[i], options[i + 1]);
@@ -126,6 +127,7 @@ class IdentitiesTest {
     Map<String, String> given = new HashMap<>();
     given.put("node-id", Integer.toString(node));
     given.put("db-path", "app.db");
+    given.put("insecure", "true");
     for (int i = 0; i < options.length; i += 2) {
       given.put(options[i], options[i + 1]);
     }

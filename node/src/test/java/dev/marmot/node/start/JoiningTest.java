@@ -23,6 +23,7 @@ class JoiningTest {
     options.put("db-path", "app.db");
     options.put("join", MEMBER.toString());
     options.put("bind", "delta:8610");
+    options.put("insecure", "true");
     for (int i = 0; i < more.length; i += 2) {
       options.put(more[i], more[i + 1]);
     }

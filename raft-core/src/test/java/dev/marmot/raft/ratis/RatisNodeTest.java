@@ -51,6 +51,7 @@ final class RatisNodeTest {
     int dead = cluster.leader(SHARD);
     cluster.propose(dead, SHARD, "before");
     cluster.stop(dead);
+    cluster.awaitLeaders(); // nor does anybody, of one that is on its way to the former leader
     int survivor = dead % 3 + 1;
     LogPosition after = cluster.propose(survivor, SHARD, "after");
     cluster.start(dead);

@@ -34,6 +34,18 @@ class SchemaCodecTest {
   private static final MigratedTable KEYLESS =
       new MigratedTable(8, "k", "CREATE TABLE k(a)", List.of(), List.of());
 
+  private static final String BODY = " AFTER DELETE ON k BEGIN SELECT 1; END";
+  private static final Map<Kind, String> TEXTS =
+      Map.of(
+          Kind.INDEX,
+          "CREATE INDEX o ON k(a)",
+          Kind.VIEW,
+          "CREATE VIEW o AS SELECT 1",
+          Kind.TRIGGER,
+          "CREATE TRIGGER o" + BODY,
+          Kind.VIRTUAL_TABLE,
+          "CREATE VIRTUAL TABLE o USING fts5(a)");
+
   @Test
   void changes_comeBack_stepByStep() throws InvalidProtocolBufferException {
     List<SchemaChange.Step> steps =
@@ -49,7 +61,7 @@ class SchemaCodecTest {
                         kind ->
                             Stream.of(
                                 new SchemaChange.ObjectSet(
-                                    new SchemaObject(kind, "o", 8, "CREATE")),
+                                    new SchemaObject(kind, "o", 8, TEXTS.get(kind))),
                                 new SchemaChange.ObjectDropped(kind, "o"))))
             .toList();
     SchemaChange change = new SchemaChange(-9, 12, 7, steps);
@@ -63,8 +75,8 @@ class SchemaCodecTest {
         new FileSchema(
             Map.of(-7L, TABLE, 8L, KEYLESS),
             List.of(
-                new SchemaObject(Kind.TRIGGER, "z", 8, "CREATE TRIGGER z"),
-                new SchemaObject(Kind.TRIGGER, "a", 8, "CREATE TRIGGER a")),
+                new SchemaObject(Kind.TRIGGER, "z", 8, "CREATE TRIGGER z" + BODY),
+                new SchemaObject(Kind.TRIGGER, "a", 8, "CREATE TRIGGER a" + BODY)),
             3,
             -4,
             Set.of(99L),
