@@ -14,6 +14,14 @@ def new_nodes(home, count, *options):
     return nodes
 
 
+def three_nodes(home, schema):
+    """Three new nodes, each with a file that has these tables."""
+    nodes = new_nodes(home, 3)
+    for node in nodes:
+        node.create(schema)
+    return nodes
+
+
 def introduce(nodes, *options):
     """Tells each node the first members, and further options."""
     bootstrap = ",".join(f"{node.number}@{node.address}" for node in nodes)

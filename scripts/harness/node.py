@@ -50,10 +50,14 @@ class Node(Program):
         os.makedirs(home, exist_ok=True)
         self.number, self.home, self.address, self.pane = number, home, address, pane
         self.db = os.path.join(home, "app.db")
-        self.raft = os.path.join(home, "raft")
         self.options = []  # of `marmot run`, beside those that every node has
         self.launcher = LAUNCHER  # of the version that it runs
         self.disk = None  # a power.Disk, where power may be lost
+
+    @property
+    def raft(self):
+        """The directory of its raft logs."""
+        return os.path.join(self.home, "raft")
 
     def create(self, sql):
         """Makes its file, as an application does before there is a node."""

@@ -4,7 +4,7 @@ import time
 import urllib.request
 
 from ..applications import Applications
-from ..cluster import Cluster, new_nodes
+from ..cluster import Cluster, three_nodes
 from . import report
 from .speed import SCHEMA
 from .writers import at, times
@@ -36,9 +36,7 @@ def _ask(nodes, seconds):
 
 def run(home, _options):
     """Node 1's application writes as fast as it can; of the stream the first status counts."""
-    nodes = new_nodes(home, 3)
-    for node in nodes:
-        node.create(SCHEMA)
+    nodes = three_nodes(home, SCHEMA)
     with Cluster(nodes) as cluster:
         cluster.start()
         with Applications(nodes[:1], _load):

@@ -6,7 +6,7 @@ import sqlite3
 import time
 
 from ..applications import leave_ending_to_parent
-from ..cluster import Cluster, new_nodes
+from ..cluster import Cluster, three_nodes
 from . import report
 
 RATES = (0, 10, 100)  # commits a second, from elsewhere
@@ -87,9 +87,7 @@ def plain(home, rate, transactions):
 
 def run(home, options):
     """One cluster for all rates."""
-    nodes = new_nodes(home, 3)
-    for node in nodes:
-        node.create(SCHEMA)
+    nodes = three_nodes(home, SCHEMA)
     with Cluster(nodes) as cluster:
         cluster.start()
         with writing(nodes[1].db, RATES[-1]):

@@ -16,6 +16,7 @@ import dev.marmot.sqlite.migration.SchemaObject;
 import dev.marmot.sqlite.migration.SchemaObject.Kind;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -61,7 +62,8 @@ class SchemaCodecTest {
                         kind ->
                             Stream.of(
                                 new SchemaChange.ObjectSet(
-                                    new SchemaObject(kind, "o", 8, TEXTS.get(kind))),
+                                    new SchemaObject(
+                                        kind, "o", 8, Objects.requireNonNull(TEXTS.get(kind)))),
                                 new SchemaChange.ObjectDropped(kind, "o"))))
             .toList();
     SchemaChange change = new SchemaChange(-9, 12, 7, steps);
