@@ -442,6 +442,10 @@
                       <arg value="--no-man-pages"/>
                       <arg value="--compress=2"/>
                     </exec>
+                    <!-- The launcher's archive for faster starts builds on this one, which jlink leaves out. -->
+                    <exec executable="${dist}/runtime/bin/java" failonerror="true">
+                      <arg value="-Xshare:dump"/>
+                    </exec>
                     <copy file="${project.build.directory}/marmot.jar" todir="${dist}/lib"/>
                     <copy file="${project.basedir}/../scripts/marmot" todir="${dist}/bin"/>
                     <copy file="${project.build.directory}/marmot.cdx.json" todir="${dist}"/>
