@@ -153,12 +153,12 @@ final class Assembly {
             });
     admission.ifPresent(Admission::start);
     health.start();
-    config.otlp().ifPresent(url -> meters.push(url, control::metrics));
+    meters.beforePush(control::metrics);
     return control;
   }
 
   private Meters meters(Replicator replicator, LateParts late) {
-    Meters meters = parts.add(new Meters(self.value(), config.database()));
+    Meters meters = parts.add(new Meters(self.value(), config.database(), config.otlp()));
     replicator.timings(meters);
     var unused = late.peers().thenAccept(peers -> meters.clocks(peers::clockAheadMillis));
     return meters;

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
@@ -56,14 +57,18 @@ public final class Meters implements Timings, AutoCloseable {
   private final Counter capturedChangeSets;
   private final Timer recent;
   private volatile IntToLongFunction clockAhead = origin -> 0;
+  private volatile Runnable look = () -> {};
   private @Nullable JvmGcMetrics collector;
 
   /**
    * @param self this node's id
    * @param database the SQLite file, for its size
+   * @param otlp a collector of OpenTelemetry, which is sent everything until this is closed
    */
-  public Meters(int self, Path database) {
+  public Meters(int self, Path database, Optional<URI> otlp) {
     this.self = self;
+    // Before the first meter: a registry knows nothing of what was counted before it came.
+    otlp.ifPresent(url -> registry.add(OtlpPush.start(self, url, () -> look.run())));
     this.state = new StateMeters(registry, database);
     for (Step step : Step.values()) {
       steps.put(
@@ -168,13 +173,9 @@ public final class Meters implements Timings, AutoCloseable {
     return prometheus.scrape();
   }
 
-  /**
-   * Also sends everything to a collector of OpenTelemetry, until this is closed.
-   *
-   * @param look has {@link #scrape} called
-   */
-  public void push(URI collector, Runnable look) {
-    registry.add(OtlpPush.start(self, collector, look));
+  /** Sets who has {@link #scrape} called before metrics are sent to the collector. */
+  public void beforePush(Runnable scrapes) {
+    look = scrapes;
   }
 
   @Override

@@ -15,6 +15,7 @@ import dev.marmot.sqlite.LogRow;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -40,7 +41,7 @@ class MetersTest {
           .addShards(ShardStatus.newBuilder().setShard(1).setLeader(2).setLag(5))
           .build();
 
-  private final Meters meters = new Meters(1, Path.of("none.db"));
+  private final Meters meters = new Meters(1, Path.of("none.db"), Optional.empty());
 
   @AfterEach
   void end() {
