@@ -77,6 +77,7 @@ final class FloorTest {
   @Test
   void raiseFloor_purgesBelowIt_keepsSomeForOthers_restartGoesOnThere() throws IOException {
     cluster.start(1, 2, 3);
+    cluster.awaitSettled();
     long last = fill(1, SHARD, 12);
     for (int id = 1; id <= 3; id++) {
       assertThat(cluster.node(id).floor(SHARD)).isEqualTo(Floor.NONE);
@@ -118,6 +119,7 @@ final class FloorTest {
   @Test
   void lagBehindFloor_waitsForTheNode_thenSkips() throws IOException {
     cluster.start(1, 2, 3);
+    cluster.awaitSettled();
     cluster.propose(1, SHARD, "early");
     cluster.awaitSeen(3, SHARD, "early");
     cluster.stop(3);

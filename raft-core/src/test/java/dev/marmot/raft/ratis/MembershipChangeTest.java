@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -142,17 +143,20 @@ final class MembershipChangeTest {
   @Test
   void aNewcomerTakesThePlaceOfALivingNode_andIsNotMistakenForIt() throws IOException {
     cluster.start(1, 2, 3);
+    cluster.awaitSettled();
     cluster.propose(1, SHARD, "before");
+    cluster.node(1).transferLeadership(SHARD, new NodeId(3)).toCompletableFuture().join();
     RaftNode former = cluster.node(3);
     assertThat(cluster.node(1).name(new NodeId(3))).contains(former.name());
     cluster.directoryOf(3, "another");
     cluster.move(3);
     cluster.startJoining(3, 1);
-    cluster.join(1, 3);
-    assertThat(cluster.node(1).name(new NodeId(3))).contains(cluster.node(3).name());
+    CompletionStage<Void> joined = cluster.node(1).add(cluster.member(3), true);
     await().atMost(TestCluster.PATIENCE).until(() -> !cluster.failures.isEmpty());
     assertThat(cluster.failures.get(0)).isInstanceOf(RemovedException.class);
-    former.close();
+    former.close(); // as its owner must: until then it leads the shard, and nobody can ask it
+    assertThat(joined).succeedsWithin(TestCluster.PATIENCE);
+    assertThat(cluster.node(1).name(new NodeId(3))).contains(cluster.node(3).name());
     awaitSeenEverywhere("before", 3);
   }
 
