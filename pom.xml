@@ -30,6 +30,8 @@
     <grpc.version>1.83.1</grpc.version>
     <guava.version>33.6.0-android</guava.version>
     <hash4j.version>0.26.0</hash4j.version>
+    <jagged.version>1.0.0</jagged.version>
+    <jnats.version>2.26.4</jnats.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <micrometer.version>1.18.0</micrometer.version>
@@ -110,6 +112,33 @@
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.exceptionfactory.jagged</groupId>
+        <artifactId>jagged-framework</artifactId>
+        <version>${jagged.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.exceptionfactory.jagged</groupId>
+        <artifactId>jagged-x25519</artifactId>
+        <version>${jagged.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.nats</groupId>
+        <artifactId>jnats</artifactId>
+        <version>${jnats.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- Several MB, for NKeys alone. -->
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-json-schema</artifactId>
+        <version>${vertx.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -28,6 +28,18 @@
       <artifactId>hash4j</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.exceptionfactory.jagged</groupId>
+      <artifactId>jagged-framework</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.exceptionfactory.jagged</groupId>
+      <artifactId>jagged-x25519</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.nats</groupId>
+      <artifactId>jnats</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
     </dependency>
@@ -114,6 +126,11 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-json-schema</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -436,7 +453,7 @@
                       <arg value="--output"/>
                       <arg value="${dist}/runtime"/>
                       <arg value="--add-modules"/>
-                      <arg value="java.desktop,java.instrument,java.management,java.naming,java.sql,jdk.crypto.ec,jdk.management,jdk.net,jdk.unsupported"/>
+                      <arg value="java.desktop,java.instrument,java.management,java.naming,java.net.http,java.sql,jdk.crypto.ec,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported"/>
                       <arg value="--strip-debug"/>
                       <arg value="--no-header-files"/>
                       <arg value="--no-man-pages"/>

@@ -67,3 +67,10 @@ groups:
         annotations:
           summary: "The raft logs have entries that no node of Marmot wrote"
           description: "Somebody else has the credentials of a node, or the raft port is open. Change them."
+      - alert: MarmotSinkFailing
+        expr: marmot_sink_failing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The sink {{ $labels.sink }} is not fed"
+          description: "marmot feed status says why. If it is _snapshots, no backups are made."

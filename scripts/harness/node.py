@@ -1,4 +1,5 @@
 """One Marmot node as a real process: started as `scripts/marmot run` does, asked through its control pane."""
+import contextlib
 import json
 import os
 import signal
@@ -110,10 +111,19 @@ class Node(Program):
         self.disk.lose_power(random)
         return alive and self.stopped
 
+    def nearby(self):
+        """A context in which this thread is on the node's machine: without a key a pane answers no other."""
+        return contextlib.nullcontext()
+
+    def tell(self, *arguments):
+        """Runs a command of the `marmot` tool that asks this node; its output, or an error."""
+        with self.nearby():
+            return marmot(*arguments, f"--pane=127.0.0.1:{self.pane}")
+
     def ask(self, path, timeout=5, method="GET"):
         """What the control pane answers, as bytes; an OSError when it does not, or refuses."""
         request = urllib.request.Request(f"http://127.0.0.1:{self.pane}{path}", method=method)
-        with urllib.request.urlopen(request, timeout=timeout) as reply:
+        with self.nearby(), urllib.request.urlopen(request, timeout=timeout) as reply:
             return reply.read()
 
     def ready(self):
@@ -126,6 +136,10 @@ class Node(Program):
     def status(self):
         """What `marmot status` prints, as values."""
         return json.loads(self.ask("/api/v1/status"))
+
+    def leaders(self):
+        """By log; 0 is the order log."""
+        return {log.get("log", 0): log.get("leader", 0) for log in self.status()["logs"]}
 
     def barrier(self, seconds):
         """Asks for a barrier as `marmot barrier` does; whether it was passed."""

@@ -34,8 +34,12 @@ class Program:
         code = self.process.poll() if self.process is not None else None
         if self.stopped or code is None or code in self.good_ends:
             return None
+        return f"{self.name} ended with code {code}: {self.said()[-1500:]}"
+
+    def said(self):
+        """Its log."""
         with open(self.log, encoding="utf-8", errors="replace") as log:
-            return f"{self.name} ended with code {code}: {log.read()[-1500:]}"
+            return log.read()
 
     def kill(self):
         """Ends it at once, as `kill -9` does; whether it was alive until then."""

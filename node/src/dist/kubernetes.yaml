@@ -33,10 +33,13 @@ spec:
           volumeMounts: [{name: data, mountPath: /data}]
         - name: marmot
           image: marmot
-          command: [sh, -c, 'exec marmot run --node-id $((${HOSTNAME##*-} + 1))']
+          command: [marmot, run, --node-id, from-hostname]
           env:
             - {name: MARMOT_DB_PATH, value: /data/shop.db}
-            - {name: MARMOT_BOOTSTRAP, value: "1@shop-0.shop:8610,2@shop-1.shop:8610,3@shop-2.shop:8610"}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            # The first three pods begin the cluster, and further ones join it.
+            - {name: MARMOT_BOOTSTRAP, value: "srv:_raft._tcp.shop.$(NAMESPACE).svc.cluster.local"}
             - {name: MARMOT_BIND_PANE, value: "0.0.0.0:6010"}
             - name: MARMOT_CLUSTER_SECRET
               valueFrom: {secretKeyRef: {name: marmot, key: cluster-secret}}

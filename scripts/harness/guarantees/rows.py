@@ -82,6 +82,7 @@ def read_position(db):
 def read_contents(path):
     """Everything in a file: table -> rows of (storage class, value) pairs."""
     db = sqlite3.connect(path, isolation_level=None, timeout=60)
+    db.text_factory = lambda text: text.decode(errors="surrogateescape")
     try:
         db.execute("BEGIN")
         tables = [name for (name,) in db.execute(

@@ -4,10 +4,10 @@ import os
 import sys
 
 from .. import command
-from . import answers, busy, disk, join, large, pause, schema, speed
+from . import answers, busy, disk, feed, join, large, pause, restore, schema, speed
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
-                "schema": schema, "answers": answers}
+                "schema": schema, "answers": answers, "feed": feed, "restore": restore}
 
 
 def measurement(name):
@@ -31,6 +31,8 @@ Measures clusters on this machine and prints the figures with their targets.
   schema a table of a million rows is changed on one node: how long do applications of the others wait
   busy   an application that reads first and writes later in its transactions: how many fail
   answers how long status, metrics and the stream take while a node replicates at full speed
+  feed   a bulk load without the change feed, and with each kind of sink (needs nats-server)
+  restore a database of 1 GiB to a server of S3 and back, against a plain copy (needs rclone)
 
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")
@@ -39,7 +41,7 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--commits", type=int, default=300, help="speed: one-row commits (%(default)s)")
     made.add_argument("--large-rows", type=int, default=1_000_000, help="large: rows of the transaction (%(default)s)")
     made.add_argument("--schema-rows", type=int, default=1_000_000, help="schema: rows of the table (%(default)s)")
-    made.add_argument("--mib", type=int, default=1024, help="join: size of the database (%(default)s)")
+    made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1, help="pause: how often each leader falls silent (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,

@@ -1,72 +1,21 @@
 """How long replication pauses when the leader of a log falls silent: nobody is told, no connection is closed."""
 import contextlib
-import ctypes
 import os
 import statistics
-import subprocess
-import sys
 import threading
 import time
 
 from ..cluster import Cluster, introduce
-from ..node import LAUNCHER, Node, wait
+from ..network import CabledNode, ip, isolate
+from ..node import wait
 from . import report
 
 TARGET = 2.0
 ON_THE_WAY = 0.4  # seconds
-CLONE_NEWNET = 0x40000000
-NETWORK = "10.77.9"
-RAFT, PANE = 8610, 6010
-ASK = ("import sys, urllib.request as u;"
-       " sys.stdout.buffer.write(u.urlopen(sys.argv[1], timeout=float(sys.argv[2])).read())")
 
 
-def ip(*words):
-    """Runs iproute2."""
-    if subprocess.run(["ip", *words], check=False).returncode:
-        raise RuntimeError(f"cannot run `ip {' '.join(words)}`: the measurement makes its own network; run it as root,"
-                           " with iproute2")
-
-
-class CabledNode(Node):
-    """A node in a network namespace of its own, with one cable to a bridge; a context at whose end that is gone."""
-
-    def __init__(self, number, home):
-        super().__init__(number, home, f"{NETWORK}.{number}:{RAFT}", PANE)
-        self.space, self.plug = f"marmot-{os.getpid()}-{number}", f"plug{number}"
-
-    def __enter__(self):
-        ip("netns", "add", self.space)
-        ip("link", "add", self.plug, "type", "veth", "peer", "name", "eth0", "netns", self.space)
-        ip("link", "set", self.plug, "master", "bridge0")
-        ip("link", "set", self.plug, "up")
-        ip("-n", self.space, "link", "set", "lo", "up")
-        ip("-n", self.space, "address", "add", f"{NETWORK}.{self.number}/24", "dev", "eth0")
-        ip("-n", self.space, "link", "set", "eth0", "up")
-        return self
-
-    def __exit__(self, *_):
-        self.kill()
-        ip("netns", "delete", self.space)
-
-    def inside(self, *command):
-        """The command, in the namespace of the node."""
-        return ["ip", "netns", "exec", self.space, *command]
-
-    def command(self):
-        return self.inside(*super().command())
-
-    def ask(self, path, timeout=5, method="GET"):
-        """From inside: without a key a pane answers its own machine only."""
-        asked = subprocess.run(self.inside(sys.executable, "-c", ASK, f"http://127.0.0.1:{PANE}{path}", str(timeout)),
-                               capture_output=True, check=False)
-        if asked.returncode:
-            raise ConnectionError(asked.stderr.decode())
-        return asked.stdout
-
-    def leaders(self):
-        """By log; 0 is the order log."""
-        return {log.get("log", 0): log.get("leader", 0) for log in self.status()["logs"]}
+class FailingNode(CabledNode):
+    """A node that can fall silent."""
 
     def silence(self, fault):
         """Nobody hears from the node any more, and no connection is closed."""
@@ -139,8 +88,7 @@ def leader_alone(nodes, log):
     leaders = nodes[0].leaders()
     if log and leaders[log] == leaders[0]:
         other = next(n for n in nodes if n.number != leaders[0])
-        subprocess.run(other.inside(LAUNCHER, "move", "--shard=order", f"--to={other.number}",
-                                    f"--pane=127.0.0.1:{PANE}"), check=True, stdout=subprocess.DEVNULL)
+        other.tell("move", "--shard=order", f"--to={other.number}")
         wait(lambda: nodes[0].leaders().get(0) == other.number, "the order log to move", pause=0.1)
         leaders = nodes[0].leaders()
     return nodes[leaders[log] - 1]
@@ -165,21 +113,11 @@ def measure(cluster, fault, log, first):
     return gap, traffic.next
 
 
-def make_network():
-    """A network that only this process and its children see, with a bridge for the cables."""
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
-        raise RuntimeError(f"cannot make a network: {os.strerror(ctypes.get_errno())}; run it as root")
-    ip("link", "set", "lo", "up")
-    ip("link", "add", "bridge0", "type", "bridge")
-    ip("address", "add", f"{NETWORK}.254/24", "dev", "bridge0")
-    ip("link", "set", "bridge0", "up")
-
-
 def run(home, options):
     """Each way to fall silent, for the leader of the order log and for that of a shard."""
-    make_network()
+    isolate()
     with contextlib.ExitStack() as spaces:
-        nodes = [spaces.enter_context(CabledNode(number, os.path.join(home, f"n{number}"))) for number in (1, 2, 3)]
+        nodes = [spaces.enter_context(FailingNode(number, os.path.join(home, f"n{number}"))) for number in (1, 2, 3)]
         introduce(nodes, "--insecure", "--shards=2", "--inline-limit=0")  # else small writes need no shard
         for node in nodes:
             node.create("CREATE TABLE t(id INTEGER PRIMARY KEY)")

@@ -31,8 +31,8 @@ def latency(nodes, commits):
            f"median {median:.1f} ms, p99 {p99:.1f} ms", "median <= 15 ms", median <= 15)
 
 
-def bulk(nodes, rows, label):
-    """Many rows from node 1, until both others have them all."""
+def load(nodes, rows):
+    """Many rows from node 1: seconds until they are written, and until all others have them."""
     origin, others = nodes[0].connect(), [n.connect() for n in nodes[1:]]
     base = origin.execute("SELECT ifnull(max(id), 0) FROM bulk").fetchone()[0]
     started = time.perf_counter()
@@ -44,7 +44,12 @@ def bulk(nodes, rows, label):
     written = time.perf_counter() - started
     for other in others:
         wait(lambda db=other: complete(db, base + rows), "the bulk rows", pause=OFTEN)
-    took = time.perf_counter() - started
+    return written, time.perf_counter() - started
+
+
+def bulk(nodes, rows, label):
+    """Reports a load."""
+    written, took = load(nodes, rows)
     report(f"{label}: {rows} rows in transactions of 1,000",
            f"written in {written:.1f} s, equal on all after {took:.1f} s = {rows / took:,.0f} rows/s",
            ">= 10,000 rows/s", rows / took >= 10_000)

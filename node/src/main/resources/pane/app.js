@@ -323,6 +323,36 @@
           h("th", { scope: "row" }, row.table), h("td", {}, h("code", {}, row.key.map(shown).join(", "))), h("td", {}, row.reason)))))) ));
   }
 
+  // --- the change feed ---------------------------------------------------------------------------
+
+  function Sinks({ act, open, stamp }) {
+    const [feed, setFeed] = useState(null);
+    useEffect(() => {
+      ask("GET", "/api/v1/feed").then(setFeed, () => {}); // the verdict says that the node does not answer
+    }, [stamp]);
+    if (!feed) return null;
+    const add = (event) => {
+      event.preventDefault();
+      const form = event.target;
+      act("The sink is added.", () => ask("POST", "/api/v1/feed/add?sink=" + encodeURIComponent(form.elements.sink.value)).then(() => form.reset()));
+    };
+    return h("section", { "aria-labelledby": "feed" },
+      h("header", {}, h("h2", { id: "feed" }, "Change feed"), !feed.waiting &&
+        h("span", { class: "empty" }, `This node keeps what came after position ${count(feed.oldest)}: ${bytes(feed.bytes)}.`)),
+      h("div", { class: "card scroll" },
+        feed.waiting && h("p", { class: "empty" }, `No feed: ${feed.waiting}.`),
+        feed.sinks.length > 0 && h("table", {},
+          h("thead", {}, h("tr", {}, ["sink", "target", "fed by", "state"].map((title) => h("th", { scope: "col", key: title }, title)), h("td"))),
+          h("tbody", {}, feed.sinks.map((sink) => h("tr", { key: sink.name, id: "sink-" + sink.name },
+            h("th", { scope: "row" }, sink.name), h("td", {}, h("code", {}, sink.target)), h("td", {}, sink.node ? name(sink.node) : "–"),
+            h("td", { class: sink.error ? "bad" : "" }, sink.error || (sink.position < 0 ? "beginning" : sink.lag ? `${count(sink.lag)} behind` : "up to date")),
+            h("td", {}, may("admin") && !sink.name.startsWith("_") &&
+              h("button", { onClick: () => open({ kind: "sink", sink: sink.name }) }, "Replay or remove")))))),
+        may("admin") && !feed.waiting && h("form", { class: "sink", onSubmit: add },
+          h("label", {}, "Name, URL and options", h("input", { name: "sink", required: true, placeholder: "orders nats://localhost:4222 tables=orders" })),
+          h("button", {}, "Add a sink"))));
+  }
+
   // --- what has to be confirmed --------------------------------------------------------------------
 
   function questions(asked, act, close) {
@@ -337,6 +367,9 @@
         [["Remove " + node, "danger", run(`${node} is no member any more.`, `/api/v1/remove?node=${asked.node}`)]]];
       case "restore": return ["Write the row that lost again?", "It replaces what is there now, on all nodes, as if an application wrote it. What is there now goes to no conflict log.",
         [["Write it", "main", run("The row is written.", `/api/v1/conflicts/restore?id=${asked.entry.id}`)]]];
+      case "sink": return [`What shall become of the sink ${asked.sink}?`, "A replay sends it all rows as they are now, and then what follows. What it got so far stays.",
+        [["Replay", "main", run("It begins again.", `/api/v1/feed/replay?name=${asked.sink}&from=snapshot`)],
+          ["Remove it", "danger", run("The sink is removed.", `/api/v1/feed/remove?name=${asked.sink}`)]]];
       case "verify": return ["Compare the files of all nodes?", "It reads every row on every node, while writes go on.",
         [["Compare", "main", () => { close(); act((found) => found.report.equal ? `All files have the same ${count(found.report.rows)} rows.` : "The files differ: see marmot verify.",
           (tell) => work("/api/v1/verify", tell)); }]]];
@@ -469,6 +502,7 @@
         h(Chart, { title: "Rows applied a second", history: past, field: "applied", unit: "", stamp })),
       h(Logs, { status, act, open: setAsked }),
       may("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
+      may("operator") && h(Sinks, { act, open: setAsked, stamp }),
       h(Events, { events }),
       asked && h(Question, { asked, act, close: () => setAsked(null), key: JSON.stringify(asked) }),
       running && h("div", { class: "notice running" }, h("label", {}, `The node ${running.step} `,

@@ -1,12 +1,15 @@
 package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.config.NodeConfig.SchemaMode;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
+import dev.marmot.node.discovery.Rediscovery;
+import dev.marmot.node.discovery.RollCall;
+import dev.marmot.node.feed.Feed;
+import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
@@ -17,9 +20,6 @@ import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Replicator;
-import dev.marmot.node.replication.SchemaHold;
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.reset.ReturningRows;
@@ -39,14 +39,11 @@ import dev.marmot.node.verify.Verifier;
 import dev.marmot.node.verify.VerifyReadings;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.NodeIdentity;
-import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
-import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.SchemaView;
@@ -60,7 +57,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -103,7 +99,7 @@ final class Assembly {
     progress.accept("opens the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
-    Replicator replicator = replicator(prepared);
+    Replicator replicator = new ProtocolSettings(config, prepared).replicator();
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(new VerifyReadings(self.value(), store));
     replicator.onFence(readings::fired);
@@ -116,15 +112,46 @@ final class Assembly {
     Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
         .forEach(handlers::putAll);
     handlers.putAll(ConflictCalls.handlers(store));
+    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
+    handlers.putAll(dealer.handlers());
+    handlers.putAll(RollCall.handlers(config, identity, store::state, dealer::history));
     RaftNode raft =
-        parts.add(RatisNode.open(raft(directory, prepared, handlers), replicator, failed));
+        parts.add(
+            RatisNode.open(
+                new ProtocolSettings(config, prepared).raft(directory, handlers),
+                replicator,
+                failed));
     parts.add(replicator); // ends before the logs that it reads and proposes to
+    Feed feed = parts.add(new Feed(config, store, replicator, raft, dealer, saver(replicator)));
     late.raft().complete(raft);
     enter(raft, first);
     claim.begun();
+    directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity));
     late.peers().complete(peers);
     NodeParts node = new NodeParts(config, identity, store, replicator, raft, peers);
+    return serve(
+        node, new Opened(directory, prepared, first, readings, schemas, feed), late, meters);
+  }
+
+  /** What had to be there before the node listens. Immutable. */
+  private record Opened(
+      NodeDirectory directory,
+      Prepared prepared,
+      FirstStart first,
+      VerifyReadings readings,
+      SchemaWatch schemas,
+      Feed feed) {}
+
+  /** Builds and starts what needs the other nodes. */
+  private ControlPlane serve(NodeParts node, Opened opened, LateParts late, Meters meters)
+      throws IOException {
+    RaftNode raft = node.raft();
+    Replicator replicator = node.replicator();
+    SqliteReplicaStore store = node.store();
+    NodeDirectory directory = opened.directory();
+    Prepared prepared = opened.prepared();
+    FirstStart first = opened.first();
     Recovery recovery = recovery(node, directory);
     ReturningRows returning = parts.add(new ReturningRows(self, directory, replicator, store));
     ConflictExchange conflicts = parts.add(new ConflictExchange(raft, self, store, replicator));
@@ -133,12 +160,24 @@ final class Assembly {
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
-    RegularVerify verify = verify(raft, replicator, readings);
-    NodeHealth health = parts.add(new NodeHealth(node, obstacles, warnings(node, schemas, verify)));
+    RegularVerify verify = verify(raft, replicator, opened.readings());
+    NodeHealth health =
+        parts.add(
+            new NodeHealth(
+                node, obstacles, warnings(node, opened.schemas(), opened.feed(), verify)));
     late.health().complete(health);
     NodeControl control =
-        late.is(control(node, health, verify, reset(directory, node, recovery), meters));
-    peers.start(place(health));
+        late.is(
+            new NodeControl(
+                node,
+                health,
+                new Barrier(raft, self, replicator),
+                verify,
+                opened.feed(),
+                reset(directory, node, recovery),
+                meters,
+                work));
+    node.peers().start(place(health));
     List<Runnable> later =
         List.of(recovery::start, returning::start, verify::start, conflicts::start, leftOut::start);
     parts
@@ -150,6 +189,7 @@ final class Assembly {
               takePart(raft, first);
               replicator.start(raft, () -> leadsOrderLog(raft));
               later.forEach(Runnable::run);
+              opened.feed().start();
             });
     admission.ifPresent(Admission::start);
     health.start();
@@ -203,7 +243,8 @@ final class Assembly {
 
   /** What a ready node tells, too. */
   private Supplier<List<String>> warnings(
-      NodeParts node, SchemaWatch schemas, RegularVerify verify) {
+      NodeParts node, SchemaWatch schemas, Feed feed, RegularVerify verify) {
+    Rediscovery search = parts.add(new Rediscovery(config, node.raft(), node.peers()));
     if (!config.replication().schema().replicates()) {
       schemas.start(node.raft()); // else files that differ are on their way to one schema
     }
@@ -212,6 +253,8 @@ final class Assembly {
         Stream.of(
                 schemas.warnings(),
                 verify.warnings(),
+                feed.warnings(),
+                search.warnings(),
                 schema.warnings(),
                 config.warnings(Instant.now()))
             .flatMap(List::stream)
@@ -236,23 +279,14 @@ final class Assembly {
             failed));
   }
 
-  private NodeControl control(
-      NodeParts node, NodeHealth health, RegularVerify verify, Reset reset, Meters meters) {
-    return new NodeControl(
-        node,
-        health,
-        new Barrier(node.raft(), self, node.replicator()),
-        verify,
-        parts.add(
-            new SnapshotSaver(
-                self.toString(),
-                Version.current(),
-                () -> node.replicator().donate(Donation.Purpose.BACKUP),
-                Clock.systemUTC(),
-                work)),
-        reset,
-        meters,
-        work);
+  private SnapshotSaver saver(Replicator replicator) {
+    return parts.add(
+        new SnapshotSaver(
+            self.toString(),
+            Version.current(),
+            () -> replicator.donate(Donation.Purpose.BACKUP),
+            Clock.systemUTC(),
+            work));
   }
 
   /**
@@ -279,12 +313,9 @@ final class Assembly {
     if (!prepared.joining()) {
       return Optional.empty();
     }
-    Member member =
-        config.raft().members().stream()
-            .filter(one -> one.id().equals(self))
-            .findFirst()
-            .orElseThrow();
-    return Optional.of(parts.add(new Admission(raft, member, config.raft().replace(), failed)));
+
+    return Optional.of(
+        parts.add(new Admission(raft, config.member(), config.raft().replace(), failed)));
   }
 
   /** Notes in the file what the nodes agreed on at the first start. */
@@ -299,46 +330,6 @@ final class Assembly {
       replicator.doubtRows();
     }
     FirstContents.write(prepared.store(), agreed);
-  }
-
-  private Replicator replicator(Prepared prepared) {
-    Replicator replicator =
-        new Replicator(
-            self.value(),
-            prepared.store(),
-            prepared.epochs(),
-            OriginOptions.DEFAULT
-                .withInlineLimit(config.replication().inlineLimit())
-                .withMostRows(config.replication().maxChangeSetRows()),
-            ApplierOptions.DEFAULT
-                .withMaxHold(config.replication().maxApply())
-                .withPatience(config.replication().applyWait()));
-    if (config.replication().schema() == SchemaMode.HOLD) {
-      replicator.hold(SchemaHold.of(prepared.store().schema()));
-    }
-    if (prepared.rowsInDoubt()) {
-      replicator.doubtRows();
-    }
-    return replicator;
-  }
-
-  private RaftOptions raft(
-      NodeDirectory directory, Prepared prepared, Map<String, PeerHandler> handlers) {
-    Predicate<NodeId> removed =
-        node -> prepared.store().state().minEpochOf(node.value()) == ReplicaState.REMOVED;
-    RaftOptions options =
-        new RaftOptions(
-                prepared.identity().getCluster(),
-                self,
-                prepared.members(),
-                config.raft().bind().host(),
-                config.raft().bind().port(),
-                directory.raftLogs(),
-                prepared.identity().getShards(),
-                handlers)
-            .withRetention(config.retained()::logs)
-            .withTrust(config.security().trust().except(removed));
-    return prepared.joining() ? options.joining() : options;
   }
 
   private boolean leadsOrderLog(RaftNode raft) {

@@ -2,6 +2,8 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.discovery.Discovery;
+import dev.marmot.node.start.FromStore;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -28,7 +30,9 @@ public final class Node implements RunningNode {
 
   private Node(NodeConfig config, Consumer<String> progress) throws IOException {
     try {
-      control = new Assembly(config, parts, this::fail).assemble(progress);
+      NodeConfig found = Discovery.resolve(config, progress);
+      new FromStore(found, progress).restore();
+      control = new Assembly(found, parts, this::fail).assemble(progress);
     } catch (IOException | RuntimeException e) {
       parts.close();
       throw e;

@@ -121,4 +121,10 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
   /** Stops taking part. What is committed is on disk. Idempotent. */
   @Override
   void close();
+
+  /**
+   * Exchanges with whoever is at an address where the members are now, if nodes prove who they are.
+   * Never blocks.
+   */
+  void meet(String host, int port);
 }

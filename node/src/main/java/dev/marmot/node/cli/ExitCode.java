@@ -33,7 +33,7 @@ enum ExitCode {
         case INVALID -> USAGE;
         case UNAVAILABLE, TIMEOUT, BUSY -> UNAVAILABLE;
         case UNKNOWN_OUTCOME -> UNKNOWN_OUTCOME;
-        case UNAUTHENTICATED, FORBIDDEN, FAILED -> FAILED;
+        case UNAUTHENTICATED, FORBIDDEN, GONE, FAILED -> FAILED;
       };
     }
     for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {

@@ -4,6 +4,7 @@ import dev.marmot.node.Node;
 import dev.marmot.node.start.Version;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
+import java.security.Security;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -78,6 +79,9 @@ public final class Main implements Runnable {
     // gRPC logs through java.util.logging: everything goes where our own log goes.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
+    // A node that comes back under its name at another address is not to be missed for long.
+    Security.setProperty("networkaddress.cache.ttl", "2");
+    Security.setProperty("networkaddress.cache.negative.ttl", "1");
     Charset charset = Charset.defaultCharset();
     Environment environment =
         new Environment(
@@ -117,6 +121,8 @@ public final class Main implements Runnable {
     line.addSubcommand("reset", new ResetCommand(environment));
     line.addSubcommand("verify", new VerifyCommand(environment));
     line.addSubcommand("snapshot", SnapshotCommand.line(environment));
+    line.addSubcommand("feed", FeedCommand.line(environment));
+    line.addSubcommand("watch", new WatchCommand(environment));
     line.addSubcommand("doctor", new DoctorCommand(environment));
     line.addSubcommand("config", ConfigCommand.line(environment));
     line.addSubcommand("certs", CertsCommand.line());

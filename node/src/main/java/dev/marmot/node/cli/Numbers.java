@@ -1,9 +1,9 @@
 package dev.marmot.node.cli;
 
-import dev.marmot.node.config.Durations;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ShardRanges;
+import dev.marmot.node.units.Durations;
 import java.time.Duration;
 import java.util.List;
 

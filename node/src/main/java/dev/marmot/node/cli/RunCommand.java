@@ -5,11 +5,15 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.start.Starting;
 import dev.marmot.node.start.Version;
+import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DrainRequest;
+import dev.marmot.proto.v1.SaveSnapshotRequest;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -23,6 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RunCommand implements Callable<Integer> {
 
   private static final long HAND_OVER_MILLIS = 2_000;
+  private static final Duration SAVE_PATIENCE = Duration.ofMinutes(5);
 
   private final Environment environment;
   private final CommandSpec spec;
@@ -83,7 +88,35 @@ final class RunCommand implements Callable<Integer> {
           .ifPresent(member -> log.atInfo().addKeyValue("member", member).log("joining"));
       try (RunningNode node = environment.launcher().start(now, starting::progress)) {
         starting.became(node.control());
-        awaitEnd(log, config, pane, node);
+        if (options.getOrDefault("save-snapshot", "").matches("true|1")) {
+          saveSnapshot(node.control());
+        } else {
+          awaitEnd(log, config, pane, node);
+        }
+      }
+    }
+  }
+
+  /** The node catches up first, for which it needs a majority. */
+  private void saveSnapshot(ControlPlane node) throws InterruptedException {
+    node.awaitReady(SAVE_PATIENCE);
+    long deadline = System.nanoTime() + SAVE_PATIENCE.toNanos();
+    Backoff backoff = new Backoff(Duration.ofSeconds(5));
+    while (true) {
+      try {
+        environment
+            .out()
+            .println(
+                SnapshotCommand.stored(
+                    node.answer(
+                        ControlGrpc.getSaveSnapshotMethod(),
+                        SaveSnapshotRequest.getDefaultInstance())));
+        return;
+      } catch (ControlException e) { // the regular one may be under way
+        if (ExitCode.of(e) != ExitCode.UNAVAILABLE || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        backoff.pause();
       }
     }
   }

@@ -21,7 +21,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The options of {@code marmot run}, from wherever they were said. Pure but for the file. */
 final class RunOptions {
   static final String CONFIG = "config";
-  private static final Set<String> NOT_IN_FILES = Set.of(CONFIG, "cleanup", "help", "version");
+  private static final Set<String> NOT_IN_FILES =
+      Set.of(CONFIG, "cleanup", "save-snapshot", "help", "version");
 
   private RunOptions() {}
 

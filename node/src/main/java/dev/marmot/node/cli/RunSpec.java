@@ -12,6 +12,7 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SHARDS;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
 
 import dev.marmot.node.config.Retained;
+import dev.marmot.node.config.Search;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -47,19 +48,42 @@ final class RunSpec {
         "FILE",
         "Options in YAML, as in `db-path: /srv/app.db`. What the environment says (MARMOT_DB_PATH)"
             + " counts more, and the command line most.");
-    value(spec, "node-id", "N", "This node's number, from 1, for ever; required.");
+    value(
+        spec,
+        "node-id",
+        "N",
+        "This node's number, from 1, for ever; required. from-hostname: one more than the number"
+            + " with which the host's name ends.");
     value(
         spec,
         "bootstrap",
         "ID@HOST:PORT,...",
         "The nodes of a new cluster; IPv6 in brackets. This one may be left out when bind or"
-            + " advertise says where the others reach it. Without it: a cluster of one.");
+            + " advertise says where the others reach it. Without it: a cluster of one."
+            + " Or where they are found: dns:NAME[:PORT], srv:NAME, file:PATH.");
+    value(
+        spec,
+        "bootstrap-expect",
+        "N",
+        "Where nodes are found: nodes 1 to N begin the cluster, and others join it; default "
+            + Search.DEFAULT_FOUNDERS
+            + ".");
+    joining(spec);
+    addresses(spec);
+    security(spec);
+    more(spec);
+    FeedSpec.describe(spec);
+    return spec;
+  }
+
+  private static void joining(CommandSpec spec) {
     value(
         spec,
         "join",
         "HOST:PORT",
         "Join a running cluster: the raft address of any member. Needs bind or advertise. Without"
-            + " the SQLite file, or with a copy of one, what is missing is brought.");
+            + " the SQLite file, or with a copy of one, what is missing is brought."
+            + " Members can be found as for bootstrap.");
     flag(
         spec,
         "replace",
@@ -76,10 +100,6 @@ final class RunSpec {
         "NODE",
         "At the first start, where the files of the nodes differ: take the content of this node; a"
             + " copy of the file is kept. Without effect once the cluster replicates.");
-    addresses(spec);
-    security(spec);
-    more(spec);
-    return spec;
   }
 
   private static void addresses(CommandSpec spec) {
@@ -259,41 +279,30 @@ final class RunSpec {
         "Deprecated, does nothing: every table replicates, except those in exclude.");
   }
 
-  private static void value(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(
-        OptionSpec.builder("--" + name)
-            .type(String.class)
-            .arity("1")
-            .paramLabel(label)
-            .description(description)
-            .build());
+  private static OptionSpec.Builder option(String name, String label, String description) {
+    return OptionSpec.builder("--" + name)
+        .type(String.class)
+        .arity("1")
+        .paramLabel(label)
+        .description(description);
+  }
+
+  static void value(CommandSpec spec, String name, String label, String description) {
+    spec.addOption(option(name, label, description).build());
   }
 
   /** May be given several times; joined by commas. */
-  private static void values(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(
-        OptionSpec.builder("--" + name)
-            .type(String[].class)
-            .arity("1")
-            .paramLabel(label)
-            .description(description)
-            .build());
+  static void values(CommandSpec spec, String name, String label, String description) {
+    spec.addOption(option(name, label, description).type(String[].class).build());
   }
 
   /** Reads as a text what picocli would read as a boolean; see {@link Arguments}. */
-  private static void flag(CommandSpec spec, String name, String description) {
+  static void flag(CommandSpec spec, String name, String description) {
     optional(spec, name, TRUE_OR_FALSE, description);
   }
 
   private static void optional(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(
-        OptionSpec.builder("--" + name)
-            .type(String.class)
-            .arity("0..1")
-            .fallbackValue("true")
-            .paramLabel(label)
-            .description(description)
-            .build());
+    spec.addOption(option(name, label, description).arity("0..1").fallbackValue("true").build());
   }
 
   /** The options that need no value. */

@@ -7,15 +7,20 @@ import dev.marmot.node.control.ProtoJson;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.backup.SnapshotFile;
 import dev.marmot.sqlite.backup.SnapshotInfo;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -35,13 +40,22 @@ final class SnapshotCommand implements Runnable {
   static CommandLine line(Environment environment) {
     return new CommandLine(new SnapshotCommand())
         .addSubcommand("save", new Save(environment))
+        .addSubcommand("list", new StoreCommand.ListSnapshots(environment))
         .addSubcommand("inspect", new Inspect(environment))
-        .addSubcommand("restore", new Restore(environment));
+        .addSubcommand("restore", new Restore(environment))
+        .addSubcommand("prune", new StoreCommand.Prune(environment));
   }
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "save, inspect or restore is missing");
+    throw new ParameterException(
+        spec.commandLine(), "save, list, inspect, restore or prune is missing");
+  }
+
+  static String stored(SaveSnapshotReply reply) {
+    return "stored %s: position %d, %,d bytes in %d ms"
+        .formatted(
+            reply.getFile(), reply.getPositionIndex(), reply.getBytes(), reply.getTookMillis());
   }
 
   private static String described(SnapshotInfo info) {
@@ -69,7 +83,10 @@ final class SnapshotCommand implements Runnable {
   private static final class Save extends PaneCommand {
     @Parameters(
         paramLabel = "FILE",
-        description = "On the node's machine; a relative path begins in this directory.")
+        arity = "0..1",
+        description =
+            "On the node's machine; a relative path begins in this directory."
+                + " Without it: into the node's snapshot store.")
     private String file = "";
 
     @Option(names = "--replace", description = "Replace FILE when it is a saved snapshot.")
@@ -86,7 +103,7 @@ final class SnapshotCommand implements Runnable {
     ExitCode run() throws InterruptedException {
       SaveSnapshotRequest request =
           SaveSnapshotRequest.newBuilder()
-              .setFile(Path.of(file).toAbsolutePath().normalize().toString())
+              .setFile(file.isEmpty() ? "" : Path.of(file).toAbsolutePath().normalize().toString())
               .setReplace(replace)
               .build();
       SaveSnapshotReply reply =
@@ -97,14 +114,16 @@ final class SnapshotCommand implements Runnable {
           .println(
               json
                   ? ProtoJson.line(reply)
-                  : "saved %s: position %d, %d tables%s, %,d bytes in %d ms"
-                      .formatted(
-                          reply.getFile(),
-                          reply.getPositionIndex(),
-                          reply.getTables(),
-                          besideTables(reply.getHeldRows(), reply.getUnsentRows()),
-                          reply.getBytes(),
-                          reply.getTookMillis()));
+                  : file.isEmpty()
+                      ? stored(reply)
+                      : "saved %s: position %d, %d tables%s, %,d bytes in %d ms"
+                          .formatted(
+                              reply.getFile(),
+                              reply.getPositionIndex(),
+                              reply.getTables(),
+                              besideTables(reply.getHeldRows(), reply.getUnsentRows()),
+                              reply.getBytes(),
+                              reply.getTookMillis()));
       return ExitCode.OK;
     }
   }
@@ -113,34 +132,51 @@ final class SnapshotCommand implements Runnable {
   @Command(
       description =
           "Tells what a saved snapshot is, after checking that it is whole and that its rows are"
-              + " those that were saved. Asks no node.",
+              + " those that were saved. A store is restored on trial, in the current directory."
+              + " Asks no node.",
       mixinStandardHelpOptions = true)
   private static final class Inspect implements Callable<Integer> {
     private final Environment environment;
 
-    @Parameters(paramLabel = "FILE", description = "The saved snapshot.")
+    @Parameters(paramLabel = "FILE", description = "The saved snapshot, or a snapshot store.")
     private String file = "";
+
+    @Mixin private RestoreOptions stored = new RestoreOptions();
 
     private Inspect(Environment environment) {
       this.environment = environment;
     }
 
     @Override
-    public Integer call() {
-      SnapshotInfo info = SnapshotFile.inspect(Path.of(file));
-      StringBuilder text =
-          new StringBuilder("sound: ")
-              .append(described(info))
-              .append(", saved ")
-              .append(info.time());
-      text.append(" by version ").append(info.version());
-      text.append(" in cluster ").append(info.cluster()).append('\n');
+    public Integer call() throws IOException {
+      if (stored.isStore(file)) {
+        Path trial =
+            Files.createTempDirectory(Path.of("").toAbsolutePath(), "marmot-inspect-")
+                .resolve("trial.db");
+        try {
+          String restored = stored.restore(environment, file, trial);
+
+          print(restored, SnapshotFile.examine(trial));
+        } finally {
+          FileTrees.delete(trial.resolveSibling(""));
+        }
+      } else {
+        SnapshotInfo info = SnapshotFile.inspect(Path.of(file));
+        print(
+            "%s, saved %s by version %s in cluster %s"
+                .formatted(described(info), info.time(), info.version(), info.cluster()),
+            info.tables());
+      }
+      return ExitCode.OK.number();
+    }
+
+    private void print(String what, Map<String, String> hashes) {
+      StringBuilder text = new StringBuilder("sound: " + what + "\n");
       TextTable tables = new TextTable();
-      new TreeMap<>(info.tables())
+      new TreeMap<>(hashes)
           .forEach((name, hash) -> tables.row("  " + RowText.printable(name), hash));
       tables.appendTo(text);
       environment.out().println(text.toString().stripTrailing());
-      return ExitCode.OK.number();
     }
   }
 
@@ -153,7 +189,10 @@ final class SnapshotCommand implements Runnable {
   private static final class Restore implements Callable<Integer> {
     private final Environment environment;
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "The saved snapshot.")
+    @Parameters(
+        index = "0",
+        paramLabel = "FILE",
+        description = "The saved snapshot, or a snapshot store.")
     private String file = "";
 
     @Parameters(
@@ -169,20 +208,25 @@ final class SnapshotCommand implements Runnable {
         description = "The same.")
     private @Nullable String option;
 
+    @Mixin private RestoreOptions stored = new RestoreOptions();
+
     private Restore(Environment environment) {
       this.environment = environment;
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
       String target =
           DatabaseOption.one("to", Optional.ofNullable(option), Optional.ofNullable(word))
               .orElseThrow(
                   () ->
                       new ControlException(
                           Kind.INVALID, "to: must be the database to make (got nothing)"));
-      SnapshotInfo info = SnapshotFile.restore(Path.of(file), Path.of(target));
-      environment.out().println("restored " + target + ": " + described(info));
+      String restored =
+          stored.isStore(file)
+              ? stored.restore(environment, file, Path.of(target))
+              : described(SnapshotFile.restore(Path.of(file), Path.of(target)));
+      environment.out().println("restored " + target + ": " + restored);
       return ExitCode.OK.number();
     }
   }

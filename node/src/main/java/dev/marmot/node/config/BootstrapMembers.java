@@ -34,10 +34,7 @@ final class BootstrapMembers {
   /** Everybody in order of their numbers, this node included; what cannot be used is a fault. */
   List<Member> read(Optional<NodeId> self, Optional<Address> bind, Role role) {
     List<Member> members = bootstrap();
-    Optional<Address> advertise = values.read("advertise", Address::parse);
-    advertise
-        .filter(Address::isWildcard)
-        .ifPresent(address -> values.fault("advertise", UNREACHABLE, address.toString()));
+    Optional<Address> advertise = advertise();
     if (self.isPresent()) {
       Optional<Member> listed = find(members, member -> member.id().equals(self.get()));
       if (listed.isPresent()) {
@@ -50,6 +47,22 @@ final class BootstrapMembers {
     members.sort(Comparator.comparing(Member::id));
     checkReach(members);
     return members;
+  }
+
+  private Optional<Address> advertise() {
+    Optional<Address> advertise = values.read("advertise", Address::parse);
+    advertise
+        .filter(Address::isWildcard)
+        .ifPresent(address -> values.fault("advertise", UNREACHABLE, address.toString()));
+    return advertise;
+  }
+
+  /** Where the others are looked for: this node, if its address is told; else nobody. */
+  List<Member> advertised(Optional<NodeId> self) {
+    return advertise()
+        .flatMap(own -> self.map(id -> new Member(id, own.host(), own.port())))
+        .stream()
+        .toList();
   }
 
   private void checkReach(List<Member> members) {

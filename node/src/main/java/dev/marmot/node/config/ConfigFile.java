@@ -50,7 +50,7 @@ public final class ConfigFile {
     List<ConfigFault> faults = new ArrayList<>();
     map.forEach(
         (key, value) -> {
-          String name = isNested(key) ? "config" : String.valueOf(key);
+          String name = isNested(key) ? "config" : String.valueOf(key).replace('.', '-');
           if (isNested(key)
               || value instanceof Map
               || (value instanceof Collection<?> list

@@ -38,6 +38,7 @@ public record NodeConfig(
     ReplicationConfig replication,
     PeerSecurity security,
     Retained retained,
+    FeedConfig feed,
     Optional<URI> otlp,
     Map<String, String> options,
     List<String> notes) {
@@ -48,29 +49,41 @@ public record NodeConfig(
 
   /** The same node, which joins a running cluster now. */
   public NodeConfig joining(Address member) {
-    RaftConfig joining =
+    return with(raft.members(), Optional.of(member));
+  }
+
+  /** The same node, which has found its own address and the others. */
+  public NodeConfig with(List<Member> members, Optional<Address> join) {
+    RaftConfig found =
         new RaftConfig(
-            raft.members(),
+            members,
             raft.bind(),
             raft.directory(),
             raft.shards(),
             false,
-            Optional.of(member),
+            join,
             raft.adopt(),
             raft.seedFrom(),
-            raft.replace());
+            raft.replace(),
+            raft.search());
     return new NodeConfig(
         self,
         cluster,
         database,
-        joining,
+        found,
         pane,
         replication,
         security,
         retained,
+        feed,
         otlp,
         options,
         notes);
+  }
+
+  /** This node, with the address at which the others reach it. */
+  public Member member() {
+    return raft.members().stream().filter(one -> one.id().equals(self)).findFirst().orElseThrow();
   }
 
   /** When this node's certificates expire, by the option that names each. */
@@ -104,6 +117,8 @@ public record NodeConfig(
    * @param adopt the file's rows give way to those of the cluster; a copy of the file is kept
    * @param seedFrom node whose content all take at the first start of a cluster, where files differ
    * @param replace with join: even if a member with this number seems to be alive
+   * @param search where the others are looked for; until they are found, members has this node at
+   *     most
    */
   public record RaftConfig(
       List<Member> members,
@@ -114,7 +129,8 @@ public record NodeConfig(
       Optional<Address> join,
       boolean adopt,
       Optional<NodeId> seedFrom,
-      boolean replace) {
+      boolean replace,
+      Optional<Search> search) {
     public RaftConfig {
       members = List.copyOf(members);
     }

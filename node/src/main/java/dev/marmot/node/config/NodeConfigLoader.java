@@ -1,14 +1,16 @@
 package dev.marmot.node.config;
 
 import dev.marmot.node.config.NodeConfig.PaneConfig;
-import dev.marmot.node.config.NodeConfig.RaftConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
+import dev.marmot.node.units.Durations;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Turns options into a {@link NodeConfig}, or says everything that is wrong. Immutable. */
@@ -71,22 +74,11 @@ public final class NodeConfigLoader {
   }
 
   private NodeConfig combine(Map<String, String> options, Map<String, String> environment) {
-    Optional<NodeId> self = self();
+    Optional<NodeId> self = self(environment);
     Optional<Path> database = database();
     String cluster = values.read("cluster", NodeConfigLoader::cluster).orElse(DEFAULT_CLUSTER);
-    boolean follow = values.flag("follow", false);
-    Optional<Address> join = values.read("join", Address::parse);
-    boolean adopt = values.flag("adopt", false);
-    boolean replace = replace(follow || join.isPresent());
-    checkBeginning(follow, join);
-    Optional<Address> givenBind = values.read("bind", Address::parse);
-    BootstrapMembers.Role role =
-        follow || join.isPresent() ? BootstrapMembers.Role.NEWCOMER : BootstrapMembers.Role.FOUNDER;
-    List<Member> members = new BootstrapMembers(values).read(self, givenBind, role);
-    checkJoin(self, members, join);
-    Optional<NodeId> seedFrom = seedFrom(members, follow || join.isPresent());
-    Address bind =
-        givenBind.orElseGet(() -> defaultBind(self, members, follow || join.isPresent()));
+    MemberOptions members = new MemberOptions(values, self);
+    Address bind = members.bind();
     SecurityOptions security = new SecurityOptions(values, environment);
     PaneConfig pane = security.pane(pane(bind));
     PeerSecurity peers = security.peers(self, bind);
@@ -94,6 +86,8 @@ public final class NodeConfigLoader {
     Retained retained = new Retained(values);
     Optional<URI> otlp = values.read("otlp-url", NodeConfigLoader::url);
     ReplicationConfig replication = replication();
+    FeedOptions feedOptions = new FeedOptions(values, environment);
+    FeedConfig feed = feedOptions.read(replication.schema());
     values.flag("verbose", false);
     oneOf("log-level", "error", "warn", "info", "debug");
     oneOf("log-format", "text", "json");
@@ -102,7 +96,8 @@ public final class NodeConfigLoader {
     if (!values.faults().isEmpty() || self.isEmpty() || database.isEmpty()) {
       throw new InvalidConfigException(values.faults());
     }
-    List<String> notes = notes(members, bind);
+    List<String> notes = notes(members.members(), bind);
+    notes.addAll(feedOptions.notes());
     notes.addAll(security.notes(pane));
     Path directory =
         raftPath
@@ -114,11 +109,12 @@ public final class NodeConfigLoader {
         self.get(),
         cluster,
         database.get(),
-        new RaftConfig(members, bind, directory, shards, follow, join, adopt, seedFrom, replace),
+        members.config(directory, shards),
         pane,
         replication,
         peers,
         retained,
+        feed,
         otlp,
         options,
         notes);
@@ -153,85 +149,46 @@ public final class NodeConfigLoader {
             });
   }
 
-  /** A cluster is begun, joined, or waited for. */
-  private void checkBeginning(boolean follow, Optional<Address> join) {
-    if (join.isPresent() && values.given("bootstrap").isPresent()) {
-      values.fault(
-          "join", "must not be given with bootstrap: join or begin", join.get().toString());
-    }
-    if (follow && (join.isPresent() || values.given("bootstrap").isPresent())) {
-      values.fault(
-          "follow", "must not be given with bootstrap or join: it waits to be told", "true");
-    }
-  }
-
-  /** A node that only its own machine reaches cannot join a cluster elsewhere. */
-  private void checkJoin(Optional<NodeId> self, List<Member> members, Optional<Address> join) {
-    Optional<Member> near =
-        members.stream()
-            .filter(member -> self.filter(member.id()::equals).isPresent())
-            .filter(member -> BootstrapMembers.address(member).isLoopback())
-            .findFirst();
-    if (near.isPresent() && join.filter(to -> !to.isLoopback()).isPresent()) {
-      values.fault(
-          "advertise",
-          "must be an address of this node that the cluster at %s can reach, not %s"
-              .formatted(join.get(), near.get().address()),
-          values.given("advertise").orElse(""));
-    }
-  }
-
-  private boolean replace(boolean joining) {
-    boolean replace = values.flag("replace", false);
-    if (replace && !joining) {
-      values.fault("replace", "is for a node that joins: give join, too", "true");
-    }
-    return replace;
-  }
-
-  private Optional<NodeId> seedFrom(List<Member> members, boolean joining) {
-    Optional<NodeId> seed =
-        values
-            .read("seed-from", text -> ConfigValues.number(text, 1, Integer.MAX_VALUE))
-            .map(NodeId::new);
-    if (seed.isPresent() && joining) {
-      values.fault(
-          "seed-from",
-          "is for a new cluster, not for join: a node that joins takes its content",
-          values.given("seed-from").orElse(""));
-    } else if (seed.isPresent() && members.stream().noneMatch(m -> m.id().equals(seed.get()))) {
-      values.fault(
-          "seed-from", "must be a node in bootstrap", values.given("seed-from").orElse(""));
-    }
-    return seed;
-  }
-
-  /** The port that the others were told; on all addresses, unless they were told a loopback one. */
-  private static Address defaultBind(Optional<NodeId> self, List<Member> members, boolean follow) {
-    return members.stream()
-        .filter(member -> !follow && self.filter(member.id()::equals).isPresent())
-        .findFirst()
-        .map(
-            own ->
-                own.host().matches("localhost|127\\..*|::1")
-                    ? new Address(own.host(), own.port())
-                    : new Address(DEFAULT_BIND.host(), own.port()))
-        .orElse(DEFAULT_BIND);
-  }
-
   /** The raft logs belong to one file, so by default they lie beside it. */
   private static Path besides(Path database) {
     return database.resolveSibling(database.getFileName() + "-raft");
   }
 
-  private Optional<NodeId> self() {
+  private Optional<NodeId> self(Map<String, String> environment) {
     if (values.given("node-id").isEmpty()) {
       values.fault(
           "node-id", "is required: a whole number from 1, different on each node, for ever", "");
     }
     return values
-        .read("node-id", text -> ConfigValues.number(text, 1, Integer.MAX_VALUE))
+        .read(
+            "node-id",
+            text ->
+                text.equals("from-hostname")
+                    ? ordinal(environment) + 1
+                    : ConfigValues.number(text, 1, Integer.MAX_VALUE))
         .map(NodeId::new);
+  }
+
+  /** As a StatefulSet of Kubernetes numbers its pods, from 0. */
+  private static int ordinal(Map<String, String> environment) {
+    String host = environment.get("HOSTNAME");
+    try {
+      Path linux = Path.of("/proc/sys/kernel/hostname"); // Java tells only a name that resolves
+      host =
+          host != null
+              ? host
+              : Files.exists(linux)
+                  ? Files.readString(linux).strip()
+                  : InetAddress.getLocalHost().getHostName();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("needs the name of this host; set HOSTNAME", e);
+    }
+    Matcher name = Pattern.compile("[^.]*[^.0-9]([0-9]{1,6})(\\..*)?").matcher(host);
+    if (!name.matches()) {
+      throw new IllegalArgumentException(
+          "needs a host name that ends with a number, as marmot-0 does and " + host + " does not");
+    }
+    return Integer.parseInt(name.group(1));
   }
 
   private Optional<Path> database() {

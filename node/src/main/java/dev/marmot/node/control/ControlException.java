@@ -30,6 +30,8 @@ public final class ControlException extends RuntimeException {
     UNAUTHENTICATED(401, Status.Code.UNAUTHENTICATED),
     /** Not from there. */
     FORBIDDEN(403, Status.Code.PERMISSION_DENIED),
+    /** What was asked for is not kept any more; repeating it here is futile. */
+    GONE(410, Status.Code.OUT_OF_RANGE),
     /** Too many requests wait; repeat later. */
     BUSY(429, Status.Code.RESOURCE_EXHAUSTED),
     /** It was not done because of something in the node. */

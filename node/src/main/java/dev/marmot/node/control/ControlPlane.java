@@ -1,7 +1,13 @@
 package dev.marmot.node.control;
 
+import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.proto.v1.ChangesRequest;
 import io.grpc.MethodDescriptor;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /**
  * What a node answers to its operators. Implementations are thread-safe. Failures are {@link
@@ -22,4 +28,39 @@ public interface ControlPlane {
 
   /** Whether all raft logs have leaders and this node replicates. */
   Readiness readiness();
+
+  /**
+   * Tells the events of the change feed on the calling thread; it ends only by throwing.
+   *
+   * @param batches is given an empty one about once a second while nothing happens
+   */
+  void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches)
+      throws InterruptedException;
+
+  /** Makes a call and waits for its answer. */
+  default <Q, R> R answer(MethodDescriptor<Q, R> method, Q request) {
+    try {
+      return call(method, request).toCompletableFuture().join();
+    } catch (CompletionException e) {
+      throw Faults.of(e);
+    }
+  }
+
+  /**
+   * Returns when this node replicates; throws, with the reasons, when it does not within this time.
+   */
+  default void awaitReady(Duration limit) throws InterruptedException {
+    long deadline = System.nanoTime() + limit.toNanos();
+    Readiness readiness = readiness();
+    while (!readiness.ready()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new ControlException(
+            ControlException.Kind.TIMEOUT,
+            "cannot replicate within %d ms: %s"
+                .formatted(limit.toMillis(), String.join("; ", readiness.reasons())));
+      }
+      Thread.sleep(20); // nobody tells when a majority is there
+      readiness = readiness();
+    }
+  }
 }

@@ -2,6 +2,7 @@ package dev.marmot.node.control;
 
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.raft.Failures;
+import dev.marmot.sqlite.feed.FeedGapException;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -23,6 +24,9 @@ public final class Faults {
     Throwable cause = Failures.root(thrown);
     if (cause instanceof ControlException known) {
       return known;
+    }
+    if (cause instanceof FeedGapException) {
+      return new ControlException(Kind.GONE, String.valueOf(cause.getMessage()), cause);
     }
     if (cause instanceof TimeoutException) {
       return new ControlException(Kind.TIMEOUT, String.valueOf(cause.getMessage()), cause);

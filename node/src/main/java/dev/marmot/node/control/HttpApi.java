@@ -35,6 +35,8 @@ final class HttpApi {
       Map.of(
           "/api/v1/snapshot",
           HttpMethod.GET,
+          ChangeStreams.PATH,
+          HttpMethod.GET,
           StatusStream.PATH,
           HttpMethod.GET,
           "/api/v1/session",
@@ -205,7 +207,7 @@ final class HttpApi {
     return Reply.of(status, PROBLEM, problem(status, Kind.INVALID.name(), message));
   }
 
-  private static JsonObject problem(ControlException fault) {
+  static JsonObject problem(ControlException fault) {
     return problem(fault.kind().http(), fault.kind().name(), String.valueOf(fault.getMessage()));
   }
 

@@ -30,6 +30,10 @@ final class PaneCalls {
     this.pool = pool;
   }
 
+  ControlPlane plane() {
+    return plane;
+  }
+
   /** The same for somebody, whose changes are written into the audit log. */
   PaneCalls of(Audit who) {
     return new PaneCalls(plane, pool, Optional.of(who));

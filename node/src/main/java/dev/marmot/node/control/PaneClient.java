@@ -5,10 +5,13 @@ import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.BarrierReply;
 import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.ChangesReply;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.ControlGrpc.ControlBlockingStub;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
+import dev.marmot.proto.v1.SubscriptionsGrpc;
 import dev.marmot.raft.NetworkFaults;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -24,9 +27,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Asks a node over its control pane, with gRPC. Thread-safe; calls block. */
 public final class PaneClient implements AutoCloseable {
@@ -36,8 +42,8 @@ public final class PaneClient implements AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
   private static final int CONNECT_MILLIS = 3_000;
-  // A page of rows is up to about 8 MiB.
-  private static final long MESSAGE_BYTES = 32 << 20;
+  // An event of the feed has a row twice, in JSON.
+  private static final long MESSAGE_BYTES = 512 << 20;
 
   private final Vertx vertx;
   private final ControlBlockingStub stub;
@@ -127,6 +133,21 @@ public final class PaneClient implements AutoCloseable {
     BarrierRequest request =
         BarrierRequest.newBuilder().setTimeoutMillis(timeout.toMillis()).build();
     return ask(timeout.plus(CALL_TIMEOUT), stub -> stub.barrier(request));
+  }
+
+  /** Reads the change feed, each event as JSON, as long as the reader says so. */
+  public void watch(ChangesRequest request, Predicate<List<String>> reader) {
+    var unused =
+        ask(
+            limited -> { // the channel has no time limit
+              Iterator<ChangesReply> replies =
+                  SubscriptionsGrpc.newBlockingStub(limited.getChannel()).changes(request);
+              boolean more = true;
+              while (more && replies.hasNext()) {
+                more = reader.test(replies.next().getEventsList());
+              }
+              return more;
+            });
   }
 
   /** A call that changes nothing, and is answered at once. */

@@ -29,6 +29,7 @@ final class Permissions {
       Set.of(
           "Conflicts",
           "Held",
+          "Sinks",
           "Retry",
           "ApplySchema",
           "Move",

@@ -42,6 +42,7 @@ final class Reception {
   private final HttpApi http = new HttpApi();
   private final Page page = new Page();
   private final StatusStream stream;
+  private final ChangeStreams subscriptions;
 
   Reception(Vertx vertx, Connections connections, PaneCalls calls, Access access, Logins logins) {
     this.vertx = vertx;
@@ -49,6 +50,7 @@ final class Reception {
     this.calls = calls;
     this.access = access;
     this.logins = logins;
+    this.subscriptions = new ChangeStreams(calls.plane());
     this.stream = new StatusStream(vertx, calls);
   }
 
@@ -106,7 +108,13 @@ final class Reception {
       GrpcIoServer grpc =
           GrpcIoServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MOST_BODY_BYTES));
       GrpcIoServiceBridge.bridge(his.service()).bind(grpc);
+      GrpcIoServiceBridge.bridge(
+              subscriptions.service(request.response(), () -> access.stands(visitor)))
+          .bind(grpc);
       grpc.handle(request);
+    } else if (request.path().equals(ChangeStreams.PATH)
+        && request.method().equals(HttpMethod.GET)) {
+      subscriptions.open(request, () -> access.stands(visitor));
     } else if (request.path().equals(StatusStream.PATH)
         && request.method().equals(HttpMethod.GET)) {
       if (!stream.open(request, () -> access.stands(visitor))) {

@@ -4,10 +4,9 @@ import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Faults;
-import dev.marmot.node.control.Readiness;
+import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
@@ -19,7 +18,7 @@ import dev.marmot.proto.v1.WaitRequest;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -29,7 +28,6 @@ import java.util.stream.Stream;
  * <p>Calls that fail throw a {@link ControlException}; its kind says whether to repeat them.
  */
 public final class Marmot implements AutoCloseable {
-  private static final long LOOK_MILLIS = 20;
 
   private final RunningNode node;
 
@@ -46,7 +44,16 @@ public final class Marmot implements AutoCloseable {
    * @throws IllegalStateException when the node cannot start, with the reason
    */
   public static Marmot open(Map<String, String> options) {
-    return new Marmot(Node.start(NodeConfigLoader.load(options, Map.of()), progress -> {}));
+    return open(options, Map.of());
+  }
+
+  /**
+   * The same with secrets.
+   *
+   * @param environment what {@code marmot run} would read in its own, such as the secrets of sinks
+   */
+  public static Marmot open(Map<String, String> options, Map<String, String> environment) {
+    return new Marmot(Node.start(NodeConfigLoader.load(options, environment), progress -> {}));
   }
 
   /**
@@ -55,18 +62,7 @@ public final class Marmot implements AutoCloseable {
    * @throws ControlException when it does not within this time, with the reasons
    */
   public void awaitReady(Duration limit) throws InterruptedException {
-    long deadline = System.nanoTime() + limit.toNanos();
-    Readiness readiness = node.control().readiness();
-    while (!readiness.ready()) {
-      if (System.nanoTime() - deadline > 0) {
-        throw new ControlException(
-            Kind.TIMEOUT,
-            "cannot replicate within %d ms: %s"
-                .formatted(limit.toMillis(), String.join("; ", readiness.reasons())));
-      }
-      Thread.sleep(LOOK_MILLIS); // nobody tells when a majority is there
-      readiness = node.control().readiness();
-    }
+    node.control().awaitReady(limit);
   }
 
   /** What {@code marmot status} shows. */
@@ -108,17 +104,24 @@ public final class Marmot implements AutoCloseable {
         .flatMap(page -> page.getConflictsList().stream());
   }
 
+  /**
+   * Tells a listener of the events of the change feed, on the calling thread, until that is
+   * interrupted, the listener throws, or the node closes. It needs the option {@code feed}.
+   *
+   * @param request where to begin, and what is wanted
+   */
+  public void watch(ChangesRequest request, Consumer<ChangeEvent> listener)
+      throws InterruptedException {
+    node.control().changes(request, events -> events.forEach(listener));
+  }
+
   private ConflictsReply page(long after) {
     return call(
         ControlGrpc.getConflictsMethod(), ConflictsRequest.newBuilder().setAfter(after).build());
   }
 
   private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-    try {
-      return node.control().call(method, request).toCompletableFuture().join();
-    } catch (CompletionException e) {
-      throw Faults.of(e);
-    }
+    return node.control().answer(method, request);
   }
 
   /** Stops taking part. The application may go on writing; that is sent after the next start. */

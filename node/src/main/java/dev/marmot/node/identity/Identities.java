@@ -5,6 +5,7 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -26,6 +27,11 @@ public final class Identities {
         .setHost(member.host())
         .setPort(member.port())
         .build();
+  }
+
+  /** The other way round. */
+  public static Member member(MemberAddress address) {
+    return new Member(new NodeId(address.getNodeId()), address.getHost(), address.getPort());
   }
 
   /** The identity that the options give; without the SQLite file, which is not known yet. */
@@ -76,6 +82,26 @@ public final class Identities {
         before.getClusterName().equals(given.getClusterName())
             && (sameMembers(before, given) || movedAlone(before, given));
     return same ? given.toBuilder().setCluster(before.getCluster()).build() : given;
+  }
+
+  /**
+   * The same for a node whose members may move: only their numbers have to be those of the first
+   * start.
+   */
+  public static NodeIdentity ofMovable(NodeConfig config, NodeIdentity stored) {
+    NodeIdentity given = of(config, Optional.of(stored));
+    return numbers(given).equals(numbers(stored))
+            && given.getClusterName().equals(stored.getClusterName())
+        ? given.toBuilder()
+            .setCluster(stored.getCluster())
+            .clearMembers()
+            .addAllMembers(stored.getMembersList())
+            .build()
+        : given;
+  }
+
+  private static List<Integer> numbers(NodeIdentity identity) {
+    return identity.getMembersList().stream().map(MemberAddress::getNodeId).toList();
   }
 
   /** Whether a cluster of one got another address: nobody else has to be told. */

@@ -145,13 +145,29 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** The member through which this node was told to join a cluster; empty when it was not. */
   public Optional<String> told() throws IOException {
-    Path file = path.resolve("told");
+    return text("told");
+  }
+
+  private Optional<String> text(String name) throws IOException {
+    Path file = path.resolve(name);
     return Files.exists(file) ? Optional.of(Files.readString(file)) : Optional.empty();
   }
 
   /** Writes that durably. */
   public void told(String member) throws IOException {
     DurableFile.write(path.resolve("told"), member.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Where the others reached this node when it ran last. */
+  public Optional<String> address() throws IOException {
+    return text("address");
+  }
+
+  /** Writes that durably. */
+  public void address(String own) throws IOException {
+    if (!address().equals(Optional.of(own))) {
+      DurableFile.write(path.resolve("address"), own.getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   /** What the operator decided about a file that changed; empty when there is nothing to do. */
@@ -201,5 +217,10 @@ public final class NodeDirectory implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot unlock directory " + path + ": " + e.getMessage(), e);
     }
+  }
+
+  /** Whether a node has started in a directory, which need not be there. */
+  public static boolean hasIdentity(Path path) {
+    return Files.exists(path.resolve("identity"));
   }
 }

@@ -1,10 +1,9 @@
 package dev.marmot.node.local;
 
+import dev.marmot.raft.file.FileTrees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -50,15 +49,8 @@ public record LocalFolder(Path directory, String file, boolean temporary) {
   }
 
   public void deleteIfTemporary() throws IOException {
-    if (!temporary) {
-      return;
-    }
-    List<Path> deepestFirst;
-    try (Stream<Path> walk = Files.walk(directory)) {
-      deepestFirst = walk.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (Path path : deepestFirst) {
-      Files.deleteIfExists(path);
+    if (temporary) {
+      FileTrees.delete(directory);
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.marmot.node.metrics;
 import dev.marmot.node.replication.Timings;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.ShardsReply;
+import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
@@ -51,6 +52,7 @@ public final class Meters implements Timings, AutoCloseable {
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   private final CompositeMeterRegistry registry = new CompositeMeterRegistry().add(prometheus);
   private final StateMeters state;
+  private final FeedMeters feed;
   private final Map<Step, Timer> steps = new EnumMap<>(Step.class);
   private final Map<Integer, Timer> delays = new ConcurrentHashMap<>();
   private final Counter capturedRows;
@@ -70,6 +72,7 @@ public final class Meters implements Timings, AutoCloseable {
     // Before the first meter: a registry knows nothing of what was counted before it came.
     otlp.ifPresent(url -> registry.add(OtlpPush.start(self, url, () -> look.run())));
     this.state = new StateMeters(registry, database);
+    this.feed = new FeedMeters(registry);
     for (Step step : Step.values()) {
       steps.put(
           step,
@@ -186,5 +189,10 @@ public final class Meters implements Timings, AutoCloseable {
         collector.close();
       }
     }
+  }
+
+  /** What the next scrape says of the change feed. */
+  public void feed(SinksReply now) {
+    feed.update(now);
   }
 }

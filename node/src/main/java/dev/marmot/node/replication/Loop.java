@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * operating error (disk full, file locked) is shown and tried again; a {@link ProtocolViolation}
  * stops the part for good. Thread-safe.
  */
-final class Loop implements AutoCloseable {
+public final class Loop implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Loop.class);
   private static final long PAUSE_AFTER_ERROR_MILLIS = 500;
 
@@ -28,18 +28,18 @@ final class Loop implements AutoCloseable {
   private volatile @Nullable String error;
   private volatile boolean failed;
 
-  Loop(String name, Step step) {
+  public Loop(String name, Step step) {
     this.name = name;
     this.step = step;
     this.thread = new Thread(this::run, name);
     this.wedge = new Wedge(thread, WEDGED_AFTER);
   }
 
-  void start() {
+  public void start() {
     thread.start();
   }
 
-  void wake() {
+  public void wake() {
     signal.raise();
   }
 
@@ -56,7 +56,7 @@ final class Loop implements AutoCloseable {
   }
 
   /** Why the last step failed; null when it did not. */
-  @Nullable String error() {
+  public @Nullable String error() {
     return error;
   }
 
@@ -125,7 +125,7 @@ final class Loop implements AutoCloseable {
 
   /** One step of the owned part. */
   @FunctionalInterface
-  interface Step {
+  public interface Step {
     /** Returns after how many milliseconds to step again unless woken before. */
     long run() throws InterruptedException;
   }

@@ -44,6 +44,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private final ReplicationParts parts;
   private volatile BiConsumer<Fence, Long> onFence = (fence, position) -> {};
   private volatile Consumer<RuntimeException> onOlderCopy = failure -> {};
+  private volatile Runnable onEntry = () -> {};
   private volatile SchemaHold hold = SchemaHold.none();
   private volatile Timings timings = Timings.NONE;
   private volatile long newestEntry = LogPosition.NONE.index();
@@ -91,6 +92,16 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    */
   public void onFence(BiConsumer<Fence, Long> watcher) {
     onFence = watcher;
+  }
+
+  /** Sets who is woken when a log has another entry; it must not block. */
+  public void onEntry(Runnable wake) {
+    onEntry = wake;
+  }
+
+  /** Where the chunks are, for whoever reads the logs besides. */
+  public ChunkIndex chunks() {
+    return parts.chunks();
   }
 
   /** Sets who is told how long everything takes. Call before the start. */
@@ -179,6 +190,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
       parts.chunks().committed(logId, position, entry);
     }
     wake(Replication::wakeApplier);
+    onEntry.run();
   }
 
   @Override

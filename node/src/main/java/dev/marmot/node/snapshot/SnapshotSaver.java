@@ -14,7 +14,6 @@ import dev.marmot.sqlite.backup.SnapshotFileException;
 import dev.marmot.sqlite.backup.SnapshotInfo;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -56,44 +55,65 @@ public final class SnapshotSaver implements AutoCloseable {
     this.job = new SingleJob(name + "-backup", "save a snapshot", "one is being saved");
   }
 
-  /** Saves one; completes when it is durable. */
+  /** Where a snapshot goes. */
+  @FunctionalInterface
+  public interface Destination {
+    /** Keeps it durably, and says where; its file is deleted afterwards. */
+    SaveSnapshotReply.Builder keep(SqliteSnapshot snapshot, LongWork.Task task)
+        throws IOException, InterruptedException;
+  }
+
+  /** Saves one in a file; completes when it is durable. */
   public CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
+    Path target = target(request);
+    return save(
+        (snapshot, task) -> {
+          task.step("writes the file with its checksums");
+          SnapshotInfo info =
+              SnapshotFile.save(snapshot, target, version, clock.instant(), request.getReplace());
+          return SaveSnapshotReply.newBuilder()
+              .setFile(target.toString())
+              .setBytes(Files.size(target))
+              .setTables(info.tables().size())
+              .setHeldRows(info.heldRows())
+              .setUnsentRows(info.unsentRows());
+        });
+  }
+
+  /** Saves one somewhere; completes when it is durable. */
+  public CompletionStage<SaveSnapshotReply> save(Destination destination) {
     return job.run(
         () -> {
           try (LongWork.Task task = work.begin(ControlGrpc.getSaveSnapshotMethod())) {
-            return run(request, task);
+            return run(destination, task);
+          } catch (SnapshotFileException | IOException e) {
+            throw new ControlException(Kind.FAILED, String.valueOf(e.getMessage()), e);
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ControlException(
+                Kind.UNAVAILABLE, "cannot save a snapshot: this node is stopping", e);
           }
         });
   }
 
-  private SaveSnapshotReply run(SaveSnapshotRequest request, LongWork.Task task) {
+  private SaveSnapshotReply run(Destination destination, LongWork.Task task)
+      throws IOException, InterruptedException {
     long start = System.nanoTime();
-    Path target = target(request);
     SqliteSnapshot snapshot = snapshot(task);
     try {
-      task.step("writes the file with its checksums");
-      SnapshotInfo info =
-          SnapshotFile.save(snapshot, target, version, clock.instant(), request.getReplace());
-      long bytes = Files.size(target);
+      SaveSnapshotReply saved =
+          destination
+              .keep(snapshot, task)
+              .setPositionTerm(snapshot.state().term())
+              .setPositionIndex(snapshot.state().position())
+              .setTookMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start))
+              .build();
       log.atInfo()
-          .addKeyValue("file", target)
-          .addKeyValue("position", info.position())
-          .addKeyValue("bytes", bytes)
+          .addKeyValue("file", saved.getFile())
+          .addKeyValue("position", saved.getPositionIndex())
+          .addKeyValue("bytes", saved.getBytes())
           .log("snapshot saved");
-      return SaveSnapshotReply.newBuilder()
-          .setFile(target.toString())
-          .setPositionTerm(info.term())
-          .setPositionIndex(info.position())
-          .setBytes(bytes)
-          .setTables(info.tables().size())
-          .setHeldRows(info.heldRows())
-          .setUnsentRows(info.unsentRows())
-          .setTookMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start))
-          .build();
-    } catch (SnapshotFileException e) {
-      throw new ControlException(Kind.FAILED, String.valueOf(e.getMessage()), e);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      return saved;
     } finally {
       delete(snapshot.path());
     }
@@ -122,7 +142,7 @@ public final class SnapshotSaver implements AutoCloseable {
     return target.normalize();
   }
 
-  private SqliteSnapshot snapshot(LongWork.Task task) {
+  private SqliteSnapshot snapshot(LongWork.Task task) throws InterruptedException {
     task.step("copies the database");
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     try (Donation donation = donate.get()) {
@@ -140,10 +160,6 @@ public final class SnapshotSaver implements AutoCloseable {
       return (SqliteSnapshot) donation.seal();
     } catch (NotStartedException e) {
       throw new ControlException(Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ControlException(
-          Kind.UNAVAILABLE, "cannot save a snapshot: this node is stopping", e);
     }
   }
 

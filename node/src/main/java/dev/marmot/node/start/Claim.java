@@ -3,6 +3,7 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -62,7 +62,7 @@ public final class Claim implements AutoCloseable {
     Path database = config.database();
     Path path = config.raft().directory();
     boolean there = Files.exists(database);
-    if (!there && config.raft().join().isEmpty() && !Files.exists(path.resolve("identity"))) {
+    if (!there && config.raft().join().isEmpty() && !NodeDirectory.hasIdentity(path)) {
       throw new IOException(
           "cannot open %s: there is no such file; let the application create it, or check the path"
               .formatted(database));
@@ -138,10 +138,8 @@ public final class Claim implements AutoCloseable {
   }
 
   private static void deleteTree(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      FileTrees.delete(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot remove %s, which the start that failed made: %s; remove it by hand"

@@ -7,7 +7,9 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.Readiness;
+import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.JoinClusterReply;
 import dev.marmot.proto.v1.JoinClusterRequest;
@@ -17,10 +19,12 @@ import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.WorkReply;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,5 +161,15 @@ public final class Starting implements ControlPlane {
   public boolean alive() {
     ControlPlane now = node;
     return now == null || now.alive();
+  }
+
+  @Override
+  public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches)
+      throws InterruptedException {
+    ControlPlane now = node;
+    if (now == null) {
+      throw new ControlException(Kind.UNAVAILABLE, "cannot serve the feed yet: " + waiting());
+    }
+    now.changes(request, batches);
   }
 }

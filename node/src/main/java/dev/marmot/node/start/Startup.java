@@ -22,6 +22,7 @@ import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
@@ -77,26 +78,34 @@ public final class Startup {
 
   /** Opens the file; throws, with a message for the operator, when something does not fit. */
   public Prepared prepare() throws IOException {
-    dev.marmot.sqlite.content.InitialContent reading =
-        new dev.marmot.sqlite.content.InitialContent(
-            config.database(), config.replication().excluded());
+    InitialContent reading = new InitialContent(config.database(), config.replication().excluded());
     try (reading) {
       return prepare(reading);
     }
   }
 
-  private Prepared prepare(dev.marmot.sqlite.content.InitialContent reading) throws IOException {
+  private Prepared prepare(InitialContent reading) throws IOException {
     Optional<NodeIdentity> stored = directory.identity();
     Optional<DescribeReply> cluster = cluster(stored);
+    boolean movable =
+        config.security().trust().asksForProof()
+            && RatisNode.name(directory.raftLogs()).isPresent();
     NodeIdentity wanted =
         cluster
             .map(reply -> member(reply.getIdentity()))
             .or(() -> config.raft().join().isPresent() ? stored : Optional.empty())
-            .orElseGet(() -> Identities.of(config, stored));
+            .orElseGet(
+                () ->
+                    stored
+                        .filter(before -> movable)
+                        .map(before -> Identities.ofMovable(config, before))
+                        .orElseGet(() -> Identities.of(config, stored)));
     List<Member> members = members(cluster, Identities.recovered(wanted));
     boolean newcomer = stored.isEmpty() && cluster.isPresent();
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
-    if (fileLost) {
+    if (fileLost
+        && !(newcomer
+            && new FromStore(config, progress).bring(others(members), directory.snapshots()))) {
       log.atWarn().addKeyValue("database", config.database()).log("no file: bringing a snapshot");
       new Introduction(config)
           .bring(others(members), directory.snapshots(), config.database(), progress);
@@ -191,7 +200,7 @@ public final class Startup {
     }
     for (MemberAddress member : cluster.map(DescribeReply::getMembersList).orElse(List.of())) {
       if (member.getNodeId() != config.self().value()) {
-        members.add(new Member(new NodeId(member.getNodeId()), member.getHost(), member.getPort()));
+        members.add(Identities.member(member));
       }
     }
     members.addAll(
@@ -208,10 +217,7 @@ public final class Startup {
 
   /** Opens the file, which a newcomer may have copied from somewhere. */
   private SqliteReplicaStore open(
-      boolean newcomer,
-      boolean adopts,
-      Optional<ResetNote> reset,
-      dev.marmot.sqlite.content.InitialContent reading)
+      boolean newcomer, boolean adopts, Optional<ResetNote> reset, InitialContent reading)
       throws IOException {
     progress.accept("opens the file");
     boolean known = Adoption.isReplicated(config.database());
@@ -303,9 +309,7 @@ public final class Startup {
    * @param nothingOwn whether the rows come from the cluster, or there is nobody to compare with
    */
   private FirstContent content(
-      SqliteReplicaStore store,
-      boolean nothingOwn,
-      dev.marmot.sqlite.content.InitialContent reading) {
+      SqliteReplicaStore store, boolean nothingOwn, InitialContent reading) {
     Optional<FirstContent> noted = FirstContents.read(store);
     if (noted.isEmpty() && (nothingOwn || store.state().position() >= 0)) {
       if (store.state().position() < 0) {

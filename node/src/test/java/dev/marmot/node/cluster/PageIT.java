@@ -10,6 +10,7 @@ import dev.marmot.node.control.FakeControlPlane;
 import dev.marmot.node.control.PaneServer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +27,9 @@ class PageIT {
   @Test
   void operator_seesTheCluster_andActs(@TempDir Path directory) throws Exception {
     try (Cluster cluster =
-            new Cluster(directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);").start();
+            new Cluster(
+                    directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);", List.of("--feed"))
+                .start();
         Browser page = new Browser(1280, false);
         Browser phone = new Browser(400, true)) {
       // Node 2 cannot hear of the first row before it has written its own.
@@ -43,6 +46,7 @@ class PageIT {
       assertThat(page.barriers()).as("barriers").isEmpty();
       putBack(cluster, page);
       moveLeader(page);
+      feedSink(page, directory.resolve("events"));
       phone.open(address);
       shows(phone, "#verdict", "All is well");
       assertThat(phone.barriers()).as("barriers in the dark").isEmpty();
@@ -71,6 +75,14 @@ class PageIT {
             () ->
                 Tools.sqlite(cluster.node(2).database(), "SELECT v FROM t WHERE id=1;")
                     .equals(lost));
+  }
+
+  private static void feedSink(Browser page, Path events) throws Exception {
+    shows(page, "form.sink", "Add a sink");
+    page.find("input[name=sink]").sendKeys("audit file:" + events + "\n");
+    shows(page, "#sink-audit", "up to date");
+    assertThat(events).isDirectoryContaining("glob:**audit-*.jsonl");
+    page.picture("feed");
   }
 
   private static void moveLeader(Browser page) throws Exception {

@@ -1,7 +1,9 @@
 package dev.marmot.node.control;
 
+import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.proto.v1.BarrierReply;
 import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ColumnValue;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** A node that says what the test tells it. Thread-safe. */
 public final class FakeControlPlane implements ControlPlane {
@@ -143,5 +146,10 @@ public final class FakeControlPlane implements ControlPlane {
   @Override
   public Readiness readiness() {
     return readiness;
+  }
+
+  @Override
+  public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches) {
+    throw new ControlException(ControlException.Kind.INVALID, "this node keeps no feed");
   }
 }

@@ -8,6 +8,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import dev.marmot.node.reference.SourceTree;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.RunningWork;
 import io.grpc.protobuf.ProtoServiceDescriptorSupplier;
@@ -163,6 +164,13 @@ class OpenApiReferenceTest {
             new Other("get", "jobs", "Jobs", "One job, or without id the last 100.", JSON, jobs),
             new Other("post", "jobs/cancel", "CancelJob", "Ends a job soon.", JSON, job()),
             new Other("get", "session", "Session", "Who asks.", JSON, session),
+            new Other(
+                "get",
+                "changes",
+                "Changes",
+                "The change feed; also as text/event-stream.",
+                "application/x-ndjson",
+                TEXT),
             new Other("get", "stream", "Stream", "Status and events.", "text/event-stream", TEXT),
             new Other(
                 "get",
@@ -176,6 +184,13 @@ class OpenApiReferenceTest {
           path.contains("jobs")
               ? JsonArray.of(JsonObject.of("name", "id", "in", "query", "schema", NUMBER))
               : JsonArray.of();
+      if (other.path().equals("changes")) {
+        ChangesRequest.getDescriptor()
+            .getFields()
+            .forEach(
+                field ->
+                    id.add(JsonObject.of("name", field.getName(), "in", "query", "schema", TEXT)));
+      }
       paths.put(
           path,
           JsonObject.of(

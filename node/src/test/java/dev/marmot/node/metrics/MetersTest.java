@@ -10,6 +10,8 @@ import dev.marmot.proto.v1.CertificateStatus;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.ShardStatus;
 import dev.marmot.proto.v1.ShardsReply;
+import dev.marmot.proto.v1.SinkStatus;
+import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.sqlite.LogRow;
 import java.nio.file.Path;
@@ -49,6 +51,10 @@ class MetersTest {
   }
 
   private String scrape() {
+    meters.feed(
+        SinksReply.newBuilder()
+            .addSinks(SinkStatus.newBuilder().setName("audit").setLag(3))
+            .build());
     return meters.scrape(STATUS, SHARDS, Map.of("DELETED", 2L));
   }
 
@@ -70,6 +76,7 @@ class MetersTest {
     assertThat(scrape().lines())
         .contains(
             "marmot_ready 1.0",
+            "marmot_sink_lag{sink=\"audit\"} 3.0",
             "marmot_position 41.0",
             "marmot_applied_rows_total 7.0",
             "marmot_conflicts{reason=\"DELETED\"} 2.0",

@@ -4,6 +4,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
+import dev.marmot.raft.ratis.peer.AddressBook;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,11 +25,13 @@ final class Members {
   private volatile List<Member> latest;
   private final RaftPeerId self;
   private final LogCopies copies;
+  private final AddressBook book;
 
   /**
    * @param first used until the order log says who takes part, and for the addresses of founders
    */
-  Members(List<Member> first, RaftPeerId self, LogCopies copies) {
+  Members(List<Member> first, RaftPeerId self, LogCopies copies, AddressBook book) {
+    this.book = book;
     this.latest = first;
     this.self = self;
     this.copies = copies;
@@ -42,7 +45,10 @@ final class Members {
     List<Member> members = new ArrayList<>();
     for (RaftPeer peer : peers(LogId.ORDER)) {
       Member today = given.get(peer.getId());
-      Optional.ofNullable(today).or(() -> RaftNames.member(peer)).ifPresent(members::add);
+      Optional.ofNullable(today)
+          .or(() -> RaftNames.member(peer))
+          .map(member -> book.present(peer.getId().toString(), member))
+          .ifPresent(members::add);
     }
     if (members.isEmpty()) { // the log is not open
       return latest;

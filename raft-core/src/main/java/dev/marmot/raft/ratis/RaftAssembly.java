@@ -8,6 +8,7 @@ import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.disk.RaftDirectory;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.disk.StateFile;
+import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
 import dev.marmot.raft.ratis.peer.Peers;
 import java.io.IOException;
@@ -64,6 +65,7 @@ final class RaftAssembly {
       Members members,
       LeadershipGate gate,
       Peers peers,
+      Gossip gossip,
       Proposer proposer,
       Leadership leadership,
       MembershipChange membership,
@@ -106,9 +108,13 @@ final class RaftAssembly {
     RemovalCheck removal = new RemovalCheck(self, peers, removed, worker);
     LogCopies copies = copies(removal, peers, worker);
     Map<String, PeerHandler> handlers = new ConcurrentHashMap<>(options.handlers());
-    RaftServer server = server(directory, state, founders, copies, handlers);
+    AddressBook book = new AddressBook(options);
+    Gossip gossip = new Gossip(options, self.toString(), peers, book, failures, worker);
+    gossip.announce(directory.known(self));
+    handlers.putAll(gossip.handlers());
+    RaftServer server = server(directory, state, founders, copies, handlers, book);
     copies.serve(server);
-    Members members = new Members(options.members(), self, copies);
+    Members members = new Members(options.members(), self, copies, book);
     LocalLogs logs = new LocalLogs(options.self(), groups, server, copies, members);
     handlers.putAll(LogCalls.handlers(logs));
     LeadershipGate gate = new LeadershipGate(notToLead, server, groups, logs, copies, timer);
@@ -132,6 +138,7 @@ final class RaftAssembly {
         members,
         gate,
         peers,
+        gossip,
         proposer,
         leadership,
         new MembershipChange(state, members, copies, logs, leadership),
@@ -169,10 +176,11 @@ final class RaftAssembly {
       StateFile state,
       List<RaftPeer> founders,
       LogCopies copies,
-      Map<String, PeerHandler> handlers)
+      Map<String, PeerHandler> handlers,
+      AddressBook book)
       throws IOException {
     RaftPeerId self = RaftPeerId.valueOf(state.state().getPeer());
-    RaftServer server = RatisServers.build(options, self, groups, copies, service(handlers));
+    RaftServer server = RatisServers.build(options, self, groups, copies, service(handlers), book);
     try {
       NavigableSet<LogId> logs = directory.logs();
       logs.addAll(RaftNames.upTo(state.state().getShards()));
@@ -191,6 +199,8 @@ final class RaftAssembly {
     RatisServers.start(now.server(), options);
     LogReopening reopening =
         new LogReopening(groups, now.server(), now.directory(), failures, room);
+    now.peers().members(now.members().all());
+    now.gossip().start();
     now.gate().start();
     now.leadership().start();
     new SilentLeaders(now.copies(), now.members(), now.watch()).start();

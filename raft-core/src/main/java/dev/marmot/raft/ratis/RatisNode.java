@@ -279,6 +279,14 @@ public final class RatisNode implements RaftNode {
     }
   }
 
+  @Override
+  public void meet(String host, int port) {
+    Running now = running;
+    if (now != null) {
+      now.gossip().meet(host, port);
+    }
+  }
+
   /** For tests. */
   LogCopies copies() {
     return started().copies();

@@ -4,6 +4,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.disk.RaftNames;
+import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
 import java.io.IOException;
@@ -32,7 +33,12 @@ final class RatisServers {
 
   /** A server with the logs on disk, not yet on the network. */
   static RaftServer build(
-      RaftOptions options, RaftPeerId self, RaftNames groups, LogCopies copies, PeerService service)
+      RaftOptions options,
+      RaftPeerId self,
+      RaftNames groups,
+      LogCopies copies,
+      PeerService service,
+      AddressBook book)
       throws IOException {
     keepProcessAlive();
     checkOwnFileWriter();
@@ -42,7 +48,8 @@ final class RatisServers {
             options.bindHost(),
             options.bindPort(),
             service,
-            new LeaderMessages(groups, copies));
+            new LeaderMessages(groups, copies),
+            book);
     RaftServer server =
         RaftServer.newBuilder()
             .setServerId(self)

@@ -3,15 +3,14 @@ package dev.marmot.raft.ratis;
 import dev.marmot.proto.v1.RaftState;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.file.DurableFile;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.raft.ratis.disk.RaftDirectory;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.disk.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Fits the raft logs of a stopped node to other options, when its cluster never began and nothing
@@ -31,7 +30,7 @@ final class Reshape {
     try (RaftDirectory raft = RaftDirectory.open(directory, new RaftNames(before))) {
       for (LogId log : raft.logs()) {
         if (!same || log.number() > shards) {
-          delete(raft.group(log));
+          FileTrees.delete(raft.group(log));
         }
       }
       Path file = StateFile.file(directory);
@@ -40,14 +39,6 @@ final class Reshape {
         Files.deleteIfExists(file);
       } else if (state.isPresent()) {
         DurableFile.write(file, state.get().toBuilder().setShards(shards).build().toByteArray());
-      }
-    }
-  }
-
-  private static void delete(Path group) throws IOException {
-    try (Stream<Path> files = Files.walk(group)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
       }
     }
   }

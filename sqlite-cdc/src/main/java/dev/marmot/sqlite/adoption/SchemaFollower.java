@@ -66,20 +66,13 @@ public final class SchemaFollower {
     this.known = known;
   }
 
-  /** Does ordered changes to a file that nobody else writes. */
-  public static void follow(
+  /** Does ordered changes to a file that nobody else writes, in the caller's transaction. */
+  public static KnownFile follow(
       Connection connection, Hooks hooks, StoreOptions options, OrderedSchema ordered)
       throws SQLException {
-    var unused =
-        Waiting.immediately(
-            connection,
-            "change the schema",
-            () -> {
-              KnownFile known = SchemaMemory.load(connection).orElseThrow();
-              OrderedSchema change = exact(ordered);
-              return alone(connection, hooks, options, known, known.behind(change), change)
-                  .follow(change);
-            });
+    KnownFile known = SchemaMemory.load(connection).orElseThrow();
+    OrderedSchema change = exact(ordered);
+    return alone(connection, hooks, options, known, known.behind(change), change).follow(change);
   }
 
   /**

@@ -138,19 +138,42 @@ final class TableRow extends SqliteRow {
       delete();
       return WriteResult.Stored.STORED;
     }
-    return open.get(
-        "write to table " + table.schema().name(),
-        () -> {
-          in.side().triggers().suspend(table.schema());
-          in.read().forget(key());
-          return table.write(image(), in.vacated().remove(key()));
-        });
+    StoredRow vacated = in.vacated().remove(key());
+    StoredRow before = before(vacated);
+    WriteResult result =
+        open.get(
+            "write to table " + table.schema().name(),
+            () -> {
+              in.side().triggers().suspend(table.schema());
+              in.read().forget(key());
+              return table.write(image(), vacated);
+            });
+    tell(before);
+    return result;
   }
 
   @Override
   public void delete() {
+    StoredRow before = before(null);
     remove();
-    var unused = in.vacated().remove(key());
+    StoredRow vacated = in.vacated().remove(key());
+    tell(before == null ? vacated : before);
+  }
+
+  /** What stood under the key; it is only read if somebody watches. */
+  private @Nullable StoredRow before(@Nullable StoredRow vacated) {
+    return vacated != null || in.side().watcher() == null ? vacated : find();
+  }
+
+  /** The row is read again: a column that has another type by now changes what is written to it. */
+  private void tell(@Nullable StoredRow before) {
+    RowWatcher watcher = in.side().watcher();
+    List<SqliteValue> wanted = values;
+    if (watcher != null && wanted != null) {
+      open.run(
+          "note a change for the feed",
+          () -> watcher.changed(table.schema(), image(), before, table.find(wanted)));
+    }
   }
 
   private void remove() {

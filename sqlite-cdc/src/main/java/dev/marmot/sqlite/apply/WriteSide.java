@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The write connection with everything that is prepared on it. Confined to the applier thread.
@@ -71,6 +72,7 @@ public final class WriteSide implements AutoCloseable {
   private long newest;
   private long lockedNanos;
   private boolean logged;
+  private @Nullable RowWatcher watcher;
 
   private WriteSide(
       Connection connection,
@@ -150,6 +152,15 @@ public final class WriteSide implements AutoCloseable {
 
   public TableSet<TableWriter> tables() {
     return tracker.tables();
+  }
+
+  /** Tells of each row from now on, for which it is read before and after it is written. */
+  public void watch(RowWatcher rows) {
+    watcher = rows;
+  }
+
+  @Nullable RowWatcher watcher() {
+    return watcher;
   }
 
   FittedImages images() {

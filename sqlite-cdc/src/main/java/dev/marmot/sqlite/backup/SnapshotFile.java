@@ -150,6 +150,15 @@ public final class SnapshotFile {
         });
   }
 
+  /**
+   * Checks the pages of a database that was restored; returns number of rows and content hash of
+   * each table.
+   */
+  public static Map<String, String> examine(Path file) {
+    SqliteSnapshot.checkUndamaged(file);
+    return attempt("read " + file, null, () -> DatabaseDigest.ofFile(file, TablePatterns.NONE));
+  }
+
   /** Whether {@link #save} wrote the file, damaged since or not; so that no other is replaced. */
   public static boolean isSnapshot(Path file) {
     try {
@@ -206,18 +215,39 @@ public final class SnapshotFile {
    */
   public static SnapshotInfo restore(Path file, Path target) {
     SnapshotInfo info = inspect(file);
-    Path next = beside(target);
-    String what = "restore the snapshot " + file + " to " + target;
+    return restore(
+        "the snapshot " + file,
+        target,
+        next -> {
+          PrivateFiles.copy(file, next);
+          return info;
+        });
+  }
+
+  /** Makes the file that is to be restored. */
+  @FunctionalInterface
+  public interface Filling<T> {
+    /** Creates it at this path; Marmot's tables may be in it. */
+    T fill(Path file) throws IOException;
+  }
+
+  /**
+   * The same for a snapshot that comes from elsewhere.
+   *
+   * @param source what messages call it
+   * @return what the filling returns
+   */
+  public static <T> T restore(String source, Path target, Filling<T> filling) {
     DatabaseLock lock = DatabaseLock.take(target, "marmot snapshot restore");
     try {
-      return restore(file, target, info, next, what);
+      return restoreLocked("restore " + source + " to " + target, target, filling);
     } finally {
       lock.undo();
     }
   }
 
-  private static SnapshotInfo restore(
-      Path file, Path target, SnapshotInfo info, Path next, String what) {
+  private static <T> T restoreLocked(String what, Path target, Filling<T> filling) {
+    Path next = beside(target);
     return attempt(
         what,
         next,
@@ -233,7 +263,7 @@ public final class SnapshotFile {
                       + ", which SQLite would take for the new file's; move it away");
             }
           }
-          PrivateFiles.copy(file, next);
+          T info = filling.fill(next);
           PrivateFiles.shareAsItsDirectory(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
           appear(next, target, false);

@@ -16,6 +16,7 @@ import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.Hooks;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -26,14 +27,14 @@ import java.util.OptionalLong;
 /**
  * The replica store on a staged copy: it applies, and does nothing else. Confined to one thread.
  */
-final class StagedStore implements ReplicaStore {
+public final class StagedStore implements ReplicaStore {
   private final Connection connection;
   private final WriteSide side;
   private final Hooks hooks;
   private final StoreOptions options;
   private ReplicaState state;
 
-  StagedStore(
+  public StagedStore(
       Connection connection,
       WriteSide side,
       Hooks hooks,
@@ -71,7 +72,11 @@ final class StagedStore implements ReplicaStore {
   @Override
   public void follow(OrderedSchema changes) {
     try {
-      SchemaFollower.follow(connection, hooks, options, changes);
+      var unused =
+          Waiting.immediately(
+              connection,
+              "change the schema",
+              () -> SchemaFollower.follow(connection, hooks, options, changes));
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("change the schema of the copy", e);
     }

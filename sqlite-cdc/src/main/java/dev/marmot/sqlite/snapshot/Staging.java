@@ -8,7 +8,10 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.adoption.Header;
+import dev.marmot.sqlite.adoption.KnownFile;
 import dev.marmot.sqlite.adoption.SchemaFollower;
+import dev.marmot.sqlite.adoption.SchemaMemory;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -17,6 +20,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.HeldBack;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.Hooks;
@@ -33,6 +37,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
@@ -63,20 +68,23 @@ public final class Staging {
     this.options = options;
   }
 
-  /** Removes what an earlier process did not complete. */
+  /** Removes what an earlier process did not complete, or had not given away yet. */
   public void clean() throws IOException {
     if (!Files.isDirectory(directory)) {
       return;
     }
-    try (DirectoryStream<Path> left = Files.newDirectoryStream(directory, p -> named(p, prefix))) {
+    try (DirectoryStream<Path> left = Files.newDirectoryStream(directory, this::isOwn)) {
       for (Path path : left) {
         Files.deleteIfExists(path);
       }
     }
   }
 
-  private static boolean named(Path path, String prefix) {
-    return path.getFileName().toString().startsWith(prefix);
+  private boolean isOwn(Path path) {
+    return path.getFileName()
+        .toString()
+        .replaceFirst("^snapshot--?[0-9]+-", STAGED)
+        .startsWith(prefix);
   }
 
   /**
@@ -149,10 +157,12 @@ public final class Staging {
     try (Connection source = live.connect()) {
       while (true) {
         complete(source, hooks, reader, seqFloor);
-        PageCopy.copy(source, file);
+        long cookie = copyOrdered(source, file);
         Connection copy = open(file);
         boolean usable = false;
         try {
+          // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
+          Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
           usable = hooks.current(copy, reader.read(copy));
           if (usable) {
             return copy;
@@ -165,6 +175,21 @@ public final class Staging {
         StagedCopy.delete(file);
       }
     }
+  }
+
+  /** Copies a file whose schema is that of the order log; returns SQLite's version of it. */
+  private long copyOrdered(Connection source, Path file) throws SQLException {
+    Statements.execute(source, "BEGIN");
+    Header header = Header.read(source);
+    Optional<KnownFile> known =
+        options.schema().isPresent() ? SchemaMemory.load(source) : Optional.empty();
+    if (known.filter(it -> !it.header().equals(header) || !it.pending().isEmpty()).isPresent()) {
+      throw new SqliteReplicationException(
+          "cannot copy the file: a change of its schema is not ordered yet; try again", null);
+    }
+    PageCopy.copy(source, file);
+    Statements.execute(source, "COMMIT");
+    return header.cookie();
   }
 
   private static void complete(

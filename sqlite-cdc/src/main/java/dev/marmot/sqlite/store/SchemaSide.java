@@ -2,7 +2,6 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.adoption.MigrationWatch;
-import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.migration.SchemaChange;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -55,14 +54,6 @@ record SchemaSide(Optional<MigrationWatch> watch) implements AutoCloseable {
   /** Changes of this file that are not ordered yet. */
   List<SchemaChange> pending() {
     return watch.map(file -> file.known().pending()).orElse(List.of());
-  }
-
-  /** A copy for others must not have what only this file has. */
-  void checkOrdered() {
-    if (!pending().isEmpty()) {
-      throw new SqliteReplicationException(
-          "cannot copy the file: a change of its schema is not ordered yet; try again", null);
-    }
   }
 
   @Override

@@ -178,7 +178,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   private StagedReplica stage(boolean withLargeRows) {
-    sides.schema().checkOrdered();
+    sides.schema().await();
     return sides
         .watch()
         .use(
@@ -344,6 +344,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** What is known of the schema and its changes. */
   public SchemaView schema() {
     return new SchemaView(sides);
+  }
+
+  /** With which it was opened. */
+  public StoreOptions options() {
+    return options;
   }
 
   /** How the replicated tables are declared now. */

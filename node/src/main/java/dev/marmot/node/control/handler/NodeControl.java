@@ -4,13 +4,15 @@ import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.Readiness;
+import dev.marmot.node.feed.Feed;
+import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.reset.Reset;
-import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.node.start.Starting;
 import dev.marmot.node.verify.RegularVerify;
+import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.ShardsRequest;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /** Who in a running node answers which call of its operators. Thread-safe. */
 public final class NodeControl implements ControlPlane {
@@ -31,6 +34,7 @@ public final class NodeControl implements ControlPlane {
   private final StatusHandler status;
   private final ShardsHandler shards;
   private final Meters meters;
+  private final Feed feed;
   private final SummaryHandler summaries;
   private final CallHandlers handlers;
 
@@ -39,11 +43,12 @@ public final class NodeControl implements ControlPlane {
       NodeHealth health,
       Barrier barrier,
       RegularVerify verifier,
-      SnapshotSaver saver,
+      Feed feed,
       Reset reset,
       Meters meters,
       LongWork work) {
     this.node = node;
+    this.feed = feed;
     this.meters = meters;
     this.health = health;
     this.held = new HeldRowsHandler(node.store(), node.replicator());
@@ -62,7 +67,7 @@ public final class NodeControl implements ControlPlane {
     PositionHandler positions = new PositionHandler(node.replicator());
     ConflictsHandler conflicts = new ConflictsHandler(node.store());
     this.handlers =
-        new CallHandlers()
+        feed.handlers()
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .on(ControlGrpc.getBarrierMethod(), new BarrierHandler(barrier)::pass)
             .on(ControlGrpc.getPositionMethod(), positions::position)
@@ -89,13 +94,18 @@ public final class NodeControl implements ControlPlane {
                 ControlGrpc.getJoinMethod(),
                 request -> CompletableFuture.failedFuture(Starting.notWaiting(request)))
             .on(ControlGrpc.getVerifyMethod(), verifier::verify)
-            .on(ControlGrpc.getSaveSnapshotMethod(), saver::save)
             .on(ControlGrpc.getResetMethod(), reset::reset);
   }
 
   @Override
   public <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
     return handlers.call(method, request);
+  }
+
+  @Override
+  public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches)
+      throws InterruptedException {
+    feed.changes(request, batches);
   }
 
   /** What this node tells the others of itself. */
@@ -105,6 +115,7 @@ public final class NodeControl implements ControlPlane {
 
   @Override
   public String metrics() {
+    meters.feed(feed.status());
     return meters.scrape(
         status.status(StatusRequest.getDefaultInstance()),
         shards.show(ShardsRequest.getDefaultInstance()),

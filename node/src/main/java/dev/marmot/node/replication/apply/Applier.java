@@ -2,9 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.node.replication.apply.HeldRetry.Retried;
-import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
@@ -18,7 +16,6 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.Snapshot;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -109,7 +106,7 @@ public final class Applier {
       settle();
       return true; // here, too
     }
-    List<OrderedSchema> schema = schemaChanges(plan);
+    List<OrderedSchema> schema = plan.schemaChanges();
     if (!schema.isEmpty() && !observer.mayFollow(schema)) {
       return retried;
     }
@@ -122,20 +119,6 @@ public final class Applier {
     }
     write(plan.entries());
     return true;
-  }
-
-  private static List<OrderedSchema> schemaChanges(Plan plan) {
-    List<OrderedSchema> schema = new ArrayList<>();
-    for (Plan.Entry entry : plan.entries()) {
-      for (Action action : entry.actions()) {
-        if (action instanceof Action.Apply apply && !apply.changes().schema().isEmpty()) {
-          ChangeSet changes = apply.changes();
-          schema.add(
-              new OrderedSchema(changes.schema(), changes.origin(), changes.base(), entry.index()));
-        }
-      }
-    }
-    return schema;
   }
 
   /**

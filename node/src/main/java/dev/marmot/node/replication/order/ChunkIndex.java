@@ -28,6 +28,7 @@ public final class ChunkIndex {
   private final OpenEntries open = new OpenEntries();
   private final Unreadable unreadable = new Unreadable();
   private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable ReplicaState mirror;
 
   /**
    * @param state the committed bookkeeping: chunks of settled change sets are dropped on sight
@@ -50,14 +51,14 @@ public final class ChunkIndex {
     open.noted(log, position.index(), chunks.stream().map(c -> ChangeSetId.of(c.getId())).toList());
     for (Chunk chunk : chunks) {
       ChangeSetId id = ChangeSetId.of(chunk.getId());
-      if (!held() && OrderState.settled(state.get(), id)) {
+      if (!held() && OrderState.settled(oldest(state.get()), id)) {
         continue;
       }
       Place place = new Place(log, position.index());
       places.compute(id, (unused, known) -> with(known, chunk, place));
       // The applier may have settled it between the look and the note. Whoever makes a snapshot
       // stands before that, and still needs it; what is held is dropped when nobody holds it.
-      if (!held() && OrderState.settled(state.get(), id)) {
+      if (!held() && OrderState.settled(oldest(state.get()), id)) {
         places.remove(id);
       }
     }
@@ -138,7 +139,7 @@ public final class ChunkIndex {
   /** Forgets the chunks of settled change sets, unless somebody still needs them. */
   public void dropSettled() {
     if (!held()) {
-      ReplicaState now = state.get();
+      ReplicaState now = oldest(state.get());
       places.keySet().removeIf(id -> OrderState.settled(now, id));
     }
   }
@@ -173,6 +174,21 @@ public final class ChunkIndex {
     Hold hold = new Hold();
     holds.add(hold);
     return hold;
+  }
+
+  /**
+   * Keeps what this node's mirror needs, too.
+   *
+   * @param durable where the mirror stands after a power loss; null when there is none
+   */
+  public void keepFor(@Nullable ReplicaState durable) {
+    mirror = durable;
+  }
+
+  /** The state of the file, or that of the mirror if it lags behind. */
+  public ReplicaState oldest(ReplicaState file) {
+    ReplicaState other = mirror;
+    return other != null && other.position() < file.position() ? other : file;
   }
 
   /** Whether somebody holds what is settled. */

@@ -35,8 +35,12 @@ public final class Purge {
 
   /** One look at everything. */
   public void step() {
-    ReplicaState state = store.state();
-    if (chunks.held() || state.position() < 0) {
+    ReplicaState file = store.state();
+    if (chunks.held()) {
+      return;
+    }
+    ReplicaState state = chunks.oldest(file); // a new mirror is known before its hold ends
+    if (state.position() < 0) {
       return;
     }
     // The position may be ahead of the own copy, after an install.

@@ -180,4 +180,9 @@ final class FakeRaftNode implements RaftNode {
 
   @Override
   public void close() {}
+
+  @Override
+  public void meet(String host, int port) {
+    throw new UnsupportedOperationException();
+  }
 }

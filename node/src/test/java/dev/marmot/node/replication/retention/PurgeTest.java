@@ -76,6 +76,29 @@ class PurgeTest {
     }
   }
 
+  @Test
+  void mirrorThatLags_keepsTheLogs_untilItIsGivenUp() throws Exception {
+    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+        Replicator replicator =
+            new Replicator(
+                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
+      LocalLogs logs = new LocalLogs(replicator);
+      AtomicInteger purges = new AtomicInteger();
+      Purge purge =
+          new Purge(logs, counting(side.store, purges), replicator.chunks(), ProtocolRules.ALL);
+      replicator.start(logs, () -> true);
+      write(side, 1);
+      replicator.chunks().keepFor(side.store.state());
+      purge.step();
+      write(side, 2);
+      purge.step();
+      assertThat(purges).hasValue(1);
+      replicator.chunks().keepFor(null);
+      purge.step();
+      assertThat(purges).hasValue(2);
+    }
+  }
+
   private static void write(Side side, int id) throws Exception {
     side.run("INSERT INTO t VALUES(" + id + ")");
     await().atMost(SOON).until(() -> side.store.pendingChanges() == 0);

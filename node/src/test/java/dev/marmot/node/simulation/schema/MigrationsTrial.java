@@ -21,7 +21,8 @@ import java.util.Set;
 /**
  * Three applications write and migrate at random while rows and schema changes are on their way and
  * processes are killed. In the end all files have the same schema and the same rows, and no row is
- * gone that nobody deleted and no conflict log has. Confined to the test's thread.
+ * gone that nobody deleted and no conflict log has. The feed tells the same. Confined to the test's
+ * thread.
  */
 final class MigrationsTrial {
   private static final int STEPS = 250;
@@ -66,6 +67,7 @@ final class MigrationsTrial {
             new SchemaPace(
                 Duration.ofMillis(25), id == 2 ? Duration.ZERO : Duration.ofHours(1), leftOut);
         RandomApplication application = new RandomApplication(id, file, random, trace::add);
+        application.create();
         nodes.add(new MigratingNode(id, file, logs, clock, pace, application));
       }
       nodes.forEach(MigratingNode::start);
@@ -78,6 +80,7 @@ final class MigrationsTrial {
       }
       rest(now);
       check();
+      new FeedCheck(place, logs).check(nodes.get(0).application.content(), random);
     } finally {
       for (MigratingNode node : nodes) {
         node.close();

@@ -59,7 +59,6 @@ final class RandomApplication implements AutoCloseable {
     this.random = random;
     this.trace = trace;
     this.connection = connect();
-    execute("CREATE TABLE p(id INTEGER PRIMARY KEY, a, b TEXT DEFAULT 'b')");
   }
 
   private Connection connect() throws SQLException {
@@ -69,6 +68,11 @@ final class RandomApplication implements AutoCloseable {
       statement.execute("PRAGMA synchronous=OFF");
     }
     return opened;
+  }
+
+  /** Gives a new file its first table. */
+  void create() throws SQLException {
+    execute("CREATE TABLE p(id INTEGER PRIMARY KEY, a, b TEXT DEFAULT 'b')");
   }
 
   /** What is committed now survives a power loss. */

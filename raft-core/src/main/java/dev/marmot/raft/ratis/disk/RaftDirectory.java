@@ -197,17 +197,22 @@ public final class RaftDirectory implements AutoCloseable {
     MembersFile.write(group, members, BEFORE_THE_FIRST);
   }
 
+  /** Where the order log knows a member. */
+  public Optional<Member> known(RaftPeerId name) throws IOException {
+    return MembersFile.read(group(LogId.ORDER)).stream()
+        .flatMap(file -> file.peers().stream())
+        .filter(peer -> peer.getId().equals(name))
+        .findFirst()
+        .flatMap(RaftNames::member);
+  }
+
   /**
-   * Ratis never changes the address of a name, so a node keeps its own, unless it is alone: then it
-   * is written anew. (The addresses of several founders are in the options of all of them.)
+   * Ratis never changes the address of a name. So a node keeps its own, unless it can prove to the
+   * others who it is, or is alone: then it is written anew. (The addresses of several founders are
+   * in the options of all of them.)
    */
   public void checkAddress(RaftPeerId self, RaftOptions options) throws IOException {
-    Optional<String> known =
-        MembersFile.read(group(LogId.ORDER)).stream()
-            .flatMap(file -> file.peers().stream())
-            .filter(peer -> peer.getId().equals(self))
-            .map(RaftPeer::getAddress)
-            .findFirst();
+    Optional<String> known = known(self).map(Member::address);
     boolean amongFounders =
         self.equals(RaftNames.founder(options.self())) && options.members().size() > 1;
     for (Member today : options.members()) {
@@ -216,12 +221,14 @@ public final class RaftDirectory implements AutoCloseable {
           || known.filter(address -> !today.address().equals(address)).isEmpty()) {
         continue;
       }
-      if (!OnlyMember.is(this, self)) {
+      if (OnlyMember.is(this, self)) {
+        OnlyMember.write(
+            this, RaftPeer.newBuilder().setId(self).setAddress(today.address()).build());
+      } else if (!options.trust().asksForProof()) {
         throw new IOException(
-            "cannot start %s at %s: the other nodes know it at %s; start it there, or move %s aside (not the SQLite file) and start it with --join to make it a member at the new address"
+            "cannot start %s at %s: the other nodes know it at %s; start it there, or move %s aside (not the SQLite file) and start it with --join to make it a member at the new address; only nodes with TLS or a cluster secret move by themselves"
                 .formatted(today.id(), today.address(), known.get(), directory));
       }
-      OnlyMember.write(this, RaftPeer.newBuilder().setId(self).setAddress(today.address()).build());
     }
   }
 

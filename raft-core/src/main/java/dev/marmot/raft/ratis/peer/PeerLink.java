@@ -28,6 +28,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,13 +54,16 @@ public final class PeerLink implements AutoCloseable {
 
   private final PeerHello hello;
   private final Trust trust;
-  private final Member member;
+  private final Supplier<Member> present;
   private final ScheduledExecutorService timer;
   private final BlockingDeque<Work> queue = new LinkedBlockingDeque<>();
   private final Map<Long, PeerCall> calls = new ConcurrentHashMap<>();
   private final AtomicLong lastId = new AtomicLong();
   private final Thread thread;
   private volatile @Nullable Wire wire;
+  private volatile Member member;
+  private volatile @Nullable InetSocketAddress reached;
+  private volatile boolean refused;
   private volatile boolean greeted;
   private volatile boolean distrusted;
   private volatile boolean closed;
@@ -77,6 +81,13 @@ public final class PeerLink implements AutoCloseable {
 
   /** A link that connects when there is something to say. */
   public PeerLink(PeerIdentity caller, Member member, ScheduledExecutorService timer) {
+    this(caller, () -> member, timer);
+  }
+
+  /** The same to a node that may move. */
+  public PeerLink(PeerIdentity caller, Supplier<Member> present, ScheduledExecutorService timer) {
+    this.present = present;
+    this.member = present.get();
     this.hello =
         PeerHello.newBuilder()
             .setCluster(caller.cluster())
@@ -84,7 +95,7 @@ public final class PeerLink implements AutoCloseable {
             .setCallee(member.id().toString())
             .build();
     this.trust = caller.trust();
-    this.member = member;
+
     this.timer = timer;
     this.thread = JobThread.daemon("to-" + member.id(), this::run);
     thread.start();
@@ -182,6 +193,7 @@ public final class PeerLink implements AutoCloseable {
   }
 
   private Wire connect() throws IOException {
+    member = present.get();
     InetSocketAddress address = new InetSocketAddress(member.host(), member.port());
     if (address.isUnresolved()) {
       throw new UnknownHostException(member.host());
@@ -189,6 +201,7 @@ public final class PeerLink implements AutoCloseable {
     Socket socket = new Socket();
     try {
       socket.connect(address, CONNECT_MILLIS);
+      reached = address;
       // Who belongs to no cluster does not know which node has an address.
       Optional<NodeId> callee =
           hello.getCluster().isEmpty() ? Optional.empty() : Optional.of(member.id());
@@ -210,6 +223,7 @@ public final class PeerLink implements AutoCloseable {
       if (end.isDone()) {
         throw end.join();
       }
+      checkAddress();
       Work next = next(open);
       if (next != null) {
         next.run(open, "");
@@ -217,6 +231,17 @@ public final class PeerLink implements AutoCloseable {
       if (open.quietMillis() >= PING_MILLIS) {
         open.write(PeerRequest.getDefaultInstance()); // whose answer shows that the other end lives
       }
+    }
+  }
+
+  /** Another node may have got its former address, and would refuse every call for ever. */
+  private void checkAddress() throws IOException {
+    boolean doubt = refused;
+    refused = false;
+    InetSocketAddress now = doubt ? new InetSocketAddress(member.host(), member.port()) : null;
+    if (!member.equals(present.get())
+        || (now != null && !now.isUnresolved() && !now.equals(reached))) {
+      throw new IOException("it has another address now");
     }
   }
 
@@ -235,6 +260,9 @@ public final class PeerLink implements AutoCloseable {
     try {
       while (true) {
         PeerReply reply = open.read(PeerReply.parser());
+        if (reply.getError().startsWith(PeerService.SOMEBODY_ELSE)) {
+          refused = true;
+        }
         PeerCall call = calls.remove(reply.getId());
         if (call != null) {
           call.answered(reply);

@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
 public final class PeerService {
   private static final Logger log = LoggerFactory.getLogger(PeerService.class);
 
+  /** Begins what a caller is told that has not reached whom it meant. */
+  static final String SOMEBODY_ELSE = "this is ";
+
   private final PeerIdentity identity;
   private final Map<String, PeerHandler> handlers;
   private volatile Map<String, Direct> direct = Map.of();
@@ -69,13 +72,15 @@ public final class PeerService {
     boolean newcomer = audience == Audience.NEWCOMERS && caller.getCluster().isEmpty();
     if (!newcomer && !identity.cluster().equals(caller.getCluster())) {
       return Optional.of(
-          "this is cluster %s, the caller belongs to %s"
-              .formatted(identity.cluster(), caller.getCluster()));
+          SOMEBODY_ELSE
+              + "cluster %s, the caller belongs to %s"
+                  .formatted(identity.cluster(), caller.getCluster()));
     }
     if (!newcomer && !self().toString().equals(caller.getCallee())) {
       return Optional.of(
-          "this is node %s, the caller meant %s; check the addresses"
-              .formatted(self(), caller.getCallee()));
+          SOMEBODY_ELSE
+              + "node %s, the caller meant %s; check the addresses"
+                  .formatted(self(), caller.getCallee()));
     }
     return Handshake.caller(caller)
         .filter(node -> audience != Audience.FORMER_MEMBERS && trust().removed().test(node))

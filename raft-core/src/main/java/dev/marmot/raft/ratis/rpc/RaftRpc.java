@@ -158,11 +158,11 @@ final class RaftRpc implements RaftServerRpc {
     if (member == null) {
       throw new IllegalArgumentException("cannot reach " + peer + ": its address is unknown");
     }
-    return links.computeIfAbsent(peer, id -> new Links(link(member), link(member)));
+    return links.computeIfAbsent(peer, id -> new Links(link(id, member), link(id, member)));
   }
 
-  private PeerLink link(Member member) {
-    return new PeerLink(port.identity(), member, timer);
+  private PeerLink link(RaftPeerId name, Member first) {
+    return new PeerLink(port.identity(), () -> port.book().present(name.toString(), first), timer);
   }
 
   void add(FollowerAppender appender) {

@@ -1,6 +1,7 @@
 package dev.marmot.raft.ratis.rpc;
 
 import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,12 @@ public final class RaftTransport implements RpcType {
    * @param followers takes what leaders send
    */
   public record Port(
-      PeerIdentity identity, String host, int port, PeerService service, Followers followers) {}
+      PeerIdentity identity,
+      String host,
+      int port,
+      PeerService service,
+      Followers followers,
+      AddressBook book) {}
 
   /** Takes the messages of leaders, on threads that must not wait. */
   @FunctionalInterface

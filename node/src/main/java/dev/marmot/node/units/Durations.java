@@ -1,4 +1,4 @@
-package dev.marmot.node.config;
+package dev.marmot.node.units;
 
 import java.time.Duration;
 import java.util.regex.Matcher;
@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /** Durations as operators write them: {@code 500ms}, {@code 30s}, {@code 2m}. Pure functions. */
 public final class Durations {
-  private static final Pattern TEXT = Pattern.compile("([0-9]{1,9})(ms|s|m|h)");
+  private static final Pattern TEXT = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
 
   private Durations() {}
 
@@ -26,6 +26,7 @@ public final class Durations {
       case "ms" -> Duration.ofMillis(amount);
       case "s" -> Duration.ofSeconds(amount);
       case "m" -> Duration.ofMinutes(amount);
+      case "d" -> Duration.ofDays(amount);
       default -> Duration.ofHours(amount);
     };
   }

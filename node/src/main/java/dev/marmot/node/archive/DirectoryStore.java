@@ -1,0 +1,72 @@
+package dev.marmot.node.archive;
+
+import dev.marmot.sqlite.db.WalSync;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A store in a directory of this machine, which may be mounted from elsewhere. Immutable. */
+record DirectoryStore(Path root) implements ObjectStore {
+  private static final int DEPTH = 3;
+
+  @Override
+  public void put(String name, Path file) throws IOException {
+    Path next = root.resolve(name + UNFINISHED);
+    Files.createDirectories(next.resolveSibling(""));
+    Files.copy(file, next, StandardCopyOption.REPLACE_EXISTING);
+    WalSync.force(next);
+    Files.move(next, root.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    for (Path above = next.getParent();
+        above != null && above.startsWith(root);
+        above = above.getParent()) {
+      WalSync.force(above);
+    }
+  }
+
+  @Override
+  public Path get(List<String> names, Path scratch) {
+    return root;
+  }
+
+  @Override
+  public Map<String, Long> list() throws IOException {
+    Map<String, Long> sizes = new TreeMap<>();
+    if (!Files.notExists(root)) {
+      list(root, DEPTH, sizes);
+    }
+    return sizes;
+  }
+
+  /**
+   * Others write and delete meanwhile, and the root of a disk has a directory that only its owner
+   * may read.
+   */
+  private void list(Path directory, int depth, Map<String, Long> sizes) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        if (depth == 1) {
+          sizes.put(root.relativize(file).toString(), file.toFile().length());
+        } else if (Files.isDirectory(file) && !file.endsWith("lost+found")) {
+          list(file, depth - 1, sizes);
+        }
+      }
+    }
+  }
+
+  @Override
+  public void delete(List<String> names) throws IOException {
+    for (String name : names) {
+      Files.deleteIfExists(root.resolve(name));
+    }
+  }
+
+  @Override
+  public String toString() {
+    return root.toString();
+  }
+}

@@ -1,0 +1,52 @@
+package dev.marmot.node.archive;
+
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Files under names with slashes, somewhere. Thread-safe. */
+public interface ObjectStore {
+  /** Ends the name of what is being written, or was when its writer died. */
+  String UNFINISHED = ".unfinished";
+
+  /** Stores a file; it appears whole or not at all. */
+  void put(String name, Path file) throws IOException;
+
+  /**
+   * Makes files readable here.
+   *
+   * @param scratch a directory for copies, if any are needed
+   * @return the directory below which they are, under their names
+   */
+  Path get(List<String> names, Path scratch) throws IOException;
+
+  /** All names, with sizes in bytes; none when nothing was ever stored. */
+  Map<String, Long> list() throws IOException;
+
+  void delete(List<String> names) throws IOException;
+
+  /**
+   * The store at a URL or in a directory; nobody is asked yet.
+   *
+   * @param environment has the secrets
+   * @throws IllegalArgumentException when it is no such URL, with the reason
+   */
+  static ObjectStore at(String url, Map<String, String> environment) {
+    if (url.isEmpty()) {
+      throw new IllegalArgumentException("must not be empty");
+    }
+    if (url.startsWith("file:")) {
+      return new DirectoryStore(Path.of(URI.create(url)));
+    }
+    return isUrl(url)
+        ? new RcloneStore(RcloneRemote.of(url), environment)
+        : new DirectoryStore(Path.of(url).toAbsolutePath());
+  }
+
+  /** Whether a text is a URL, and no path. */
+  static boolean isUrl(String text) {
+    return text.matches("(\\w+:/|rclone:).*");
+  }
+}

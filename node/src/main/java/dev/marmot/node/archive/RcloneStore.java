@@ -1,0 +1,147 @@
+package dev.marmot.node.archive;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.raft.file.FileTrees;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A store on another machine, through the program rclone (docs/decisions/0012-stores.md).
+ * Immutable.
+ */
+final class RcloneStore implements ObjectStore {
+  static final String PASSWORD = "MARMOT_STORE_PASSWORD";
+
+  /** The exit code of rclone for a directory that is not there. */
+  private static final int NO_DIRECTORY = 3;
+
+  private final RcloneRemote remote;
+  private final Optional<String> password;
+
+  RcloneStore(RcloneRemote remote, Map<String, String> environment) {
+    this.remote = remote;
+    this.password = Optional.ofNullable(environment.get(PASSWORD));
+  }
+
+  @Override
+  public void put(String name, Path file) throws IOException {
+    boolean appearsWhole = remote.backend().equals("s3");
+    String first = remote.file(appearsWhole ? name : name + UNFINISHED);
+    run(List.of(), "copyto", "--no-check-dest", file.toAbsolutePath().toString(), first);
+    if (!appearsWhole) {
+      run(List.of(), "moveto", first, remote.file(name));
+    }
+  }
+
+  @Override
+  public Path get(List<String> names, Path scratch) throws IOException {
+    run(
+        names,
+        "copy",
+        "--files-from-raw=-",
+        "--no-traverse",
+        "--transfers=8",
+        remote.path(),
+        scratch.toAbsolutePath().toString());
+    return scratch;
+  }
+
+  @Override
+  public Map<String, Long> list() throws IOException {
+    Map<String, Long> sizes = new TreeMap<>();
+    run(List.of(), "lsf", "--recursive", "--files-only", "--format=sp", remote.path())
+        .lines()
+        .map(line -> line.split(";", 2))
+        .forEach(line -> sizes.put(line[1], Long.parseLong(line[0])));
+    return sizes;
+  }
+
+  @Override
+  public void delete(List<String> names) throws IOException {
+    if (!names.isEmpty()) {
+      run(names, "delete", "--files-from-raw=-", remote.path());
+    }
+  }
+
+  @CanIgnoreReturnValue
+  private String run(List<String> input, String... arguments) throws IOException {
+    Map<String, String> settings =
+        new HashMap<>(
+            Map.of(
+                "RCLONE_CONTIMEOUT",
+                "10s",
+                "RCLONE_TIMEOUT",
+                "1m",
+                "RCLONE_LOW_LEVEL_RETRIES",
+                "3",
+                "RCLONE_LOG_LEVEL",
+                "ERROR"));
+    remote.settings().forEach((name, value) -> settings.put(remote.variable(name), value));
+    if (!remote.backend().isEmpty()) {
+      settings.put("RCLONE_CONFIG", "/dev/null"); // a service has no home directory
+    }
+    if (password.isPresent()) {
+      settings.put(
+          remote.variable("pass"),
+          execute(settings, List.of(password.get()), "obscure", "-").strip());
+    }
+    return execute(settings, input, arguments);
+  }
+
+  /** What it says goes to files, so that waiting for it can be interrupted. */
+  private static String execute(
+      Map<String, String> settings, List<String> input, String... arguments) throws IOException {
+    Path said = Files.createTempDirectory("marmot-rclone-");
+    try {
+      ProcessBuilder rclone =
+          new ProcessBuilder(Stream.concat(Stream.of("rclone"), Stream.of(arguments)).toList())
+              .redirectInput(Files.write(said.resolve("in"), input).toFile())
+              .redirectOutput(said.resolve("out").toFile())
+              .redirectError(said.resolve("err").toFile());
+      rclone.environment().putAll(settings);
+      int code = await(rclone);
+      if (code != 0 && !(code == NO_DIRECTORY && arguments[0].equals("lsf"))) {
+        String all = new String(Files.readAllBytes(said.resolve("err")), StandardCharsets.UTF_8);
+        String last =
+            all.replaceFirst("(?s).*\\d{4}/\\d\\d/\\d\\d [\\d:]{8} ", "")
+                .replaceAll("\\s+", " ")
+                .strip();
+        throw new IOException("rclone ends with code %d: %s".formatted(code, last));
+      }
+      return Files.readString(said.resolve("out"));
+    } finally {
+      FileTrees.delete(said);
+    }
+  }
+
+  private static int await(ProcessBuilder rclone) throws IOException {
+    Process process;
+    try {
+      process = rclone.start();
+    } catch (IOException e) {
+      throw new IOException(
+          "stores on other machines need the program rclone, which cannot be started; install it (apt-get install rclone)",
+          e);
+    }
+    try {
+      return process.waitFor();
+    } catch (InterruptedException e) {
+      process.destroyForcibly();
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return remote.url();
+  }
+}

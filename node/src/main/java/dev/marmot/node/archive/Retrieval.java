@@ -1,0 +1,221 @@
+package dev.marmot.node.archive;
+
+import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.backup.SnapshotFile;
+import dev.marmot.sqlite.codec.CodecException;
+import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.feed.Replay;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+
+/** Makes a database of what a store has. Confined to one thread; used once. */
+public final class Retrieval {
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  /** So much is fetched at once, and lies beside the database meanwhile. */
+  private static final long GROUP_BYTES = 256 << 20;
+
+  private static final int GROUP_FILES = 500;
+
+  private final Archive archive;
+  private final Holdings holdings;
+  private final Consumer<String> progress;
+  private long position;
+  private Instant time = Instant.EPOCH;
+  private boolean arrived;
+
+  /**
+   * What was restored. Immutable.
+   *
+   * @param position of the last transaction in it
+   * @param time of that one, or of the snapshot if none followed
+   */
+  public record Restored(StoredFile snapshot, long position, Instant time) {}
+
+  private interface FileUse {
+    void use(StoredFile name, Path file) throws IOException;
+  }
+
+  /** Looks into the store; progress is told in words. */
+  public Retrieval(Archive archive, Consumer<String> progress) throws IOException {
+    this.archive = archive;
+    this.holdings = archive.holdings();
+    this.progress = progress;
+  }
+
+  /** Makes an ordinary database where there is none. It appears whole or not at all. */
+  public Restored restore(RestorePoint point, Path target) throws IOException {
+    StoredFile snapshot = base(point);
+    try {
+      return SnapshotFile.restore(
+          "from " + archive.store(),
+          target,
+          file -> {
+            try {
+              replay(snapshot, assemble(snapshot, file), point, file);
+              return new Restored(snapshot, position, time);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e); // the store's fault, not the target's
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw archive.failure("restore from", Objects.requireNonNull(e.getCause()));
+    }
+  }
+
+  /** Brings the newest snapshot of a life of the cluster, as a node would give it. */
+  public SqliteSnapshot fetch(String history, Path file) throws IOException {
+    var unused =
+        assemble(
+            base(new RestorePoint(Optional.of(history), Optional.empty(), Optional.empty())), file);
+    return SqliteSnapshot.openUnchanged(file);
+  }
+
+  private StoredFile base(RestorePoint point) throws IOException {
+    String why =
+        holdings.snapshots().isEmpty()
+            ? "it has no snapshot; check the URL"
+            : "it has no snapshot at or before that point; see marmot snapshot list";
+    return point
+        .base(holdings)
+        .orElseThrow(() -> archive.failure("restore from", new IOException(why)));
+  }
+
+  private StoredSnapshot assemble(StoredFile snapshot, Path file) throws IOException {
+    List<StoredSnapshot> known = new ArrayList<>();
+    CRC32C checksum = new CRC32C();
+    try (OutputStream out =
+        new BufferedOutputStream(
+            new CheckedOutputStream(Files.newOutputStream(PrivateFiles.create(file)), checksum),
+            BUFFER_BYTES)) {
+      each(
+          Stream.concat(Stream.of(snapshot), holdings.parts(snapshot).stream()).toList(),
+          file,
+          (name, part) -> {
+            if (name.equals(snapshot)) {
+              known.add(StoredSnapshot.read(part));
+              return;
+            }
+            progress.accept(
+                "brings part %d of %d of the snapshot".formatted(name.number(), snapshot.number()));
+            try (InputStream in = archive.packing().unpack(part)) {
+              in.transferTo(out);
+            }
+          });
+    }
+    if (Files.size(file) != known.get(0).bytes()
+        || checksum.getValue() != known.get(0).checksum()) {
+      throw new IOException(
+          "parts of %s are missing or damaged; delete that file, and the snapshot before it is used"
+              .formatted(snapshot.name()));
+    }
+    return known.get(0);
+  }
+
+  private void replay(StoredFile snapshot, StoredSnapshot known, RestorePoint point, Path file)
+      throws IOException {
+    position = snapshot.position();
+    time = snapshot.time();
+    arrived = point.position().equals(Optional.of(position));
+    try (Replay replay = new Replay(file, known.excluded())) {
+      each(
+          holdings.chain(snapshot),
+          file,
+          (name, changes) -> {
+            progress.accept("does the changes after position " + position);
+            try (InputStream in =
+                new BufferedInputStream(archive.packing().unpack(changes), BUFFER_BYTES)) {
+              replay(in, point, replay);
+            }
+            if (!arrived && position != name.number()) {
+              throw new IOException("it ends too early");
+            }
+          });
+    }
+    boolean more =
+        holdings.shipped(snapshot.history()) > position
+            || holdings
+                .newest(
+                    later ->
+                        later.history().equals(snapshot.history()) && later.position() > position)
+                .isPresent();
+    if (!arrived && (more || point.position().isPresent())) {
+      throw new IOException(
+          "the changes right after position %d (%s) are not in it; --at-position %d goes as far as it can"
+              .formatted(position, time, position));
+    }
+  }
+
+  /** Reads to the end in any case, where the checksum is. */
+  private void replay(InputStream in, RestorePoint point, Replay replay) throws IOException {
+    for (FeedPiece piece = FeedPiece.parseDelimitedFrom(in);
+        piece != null;
+        piece = FeedPiece.parseDelimitedFrom(in)) {
+      if (arrived || piece.getPosition() <= position) {
+        continue;
+      }
+      Instant when = Instant.ofEpochMilli(piece.getMillis());
+      if (!point.includes(piece.getPosition(), when)) {
+        arrived = true;
+        continue;
+      }
+      replay.apply(piece);
+      if (piece.getLast()) {
+        position = piece.getPosition();
+        time = when;
+        arrived = point.position().equals(Optional.of(position));
+      }
+    }
+  }
+
+  private void each(List<StoredFile> files, Path beside, FileUse use) throws IOException {
+    Deque<StoredFile> left = new ArrayDeque<>(files);
+    while (!left.isEmpty() && !arrived) {
+      List<StoredFile> group = new ArrayList<>();
+      for (long bytes = 0;
+          bytes < GROUP_BYTES && group.size() < GROUP_FILES && !left.isEmpty();
+          group.add(left.remove())) {
+        bytes += holdings.sizes().getOrDefault(left.element(), 0L);
+      }
+      Path scratch =
+          Files.createTempDirectory(beside.toAbsolutePath().resolveSibling(""), "marmot-restore-");
+      try {
+        Path root = archive.store().get(group.stream().map(StoredFile::name).toList(), scratch);
+        for (StoredFile name : group) {
+          useUnlessArrived(name, root, use);
+        }
+      } finally {
+        FileTrees.delete(scratch);
+      }
+    }
+  }
+
+  private void useUnlessArrived(StoredFile name, Path root, FileUse use) throws IOException {
+    try {
+      if (!arrived) {
+        use.use(name, root.resolve(name.name()));
+      }
+    } catch (IOException | CodecException e) {
+      throw new IOException("%s cannot be used: %s".formatted(name.name(), e.getMessage()), e);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.ObjectStore;
+import dev.marmot.node.archive.RestorePoint;
+import dev.marmot.node.archive.Retrieval;
+import dev.marmot.node.config.FeedOptions;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** What is taken from a snapshot store. Confined to the main thread. */
+final class RestoreOptions {
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      description =
+          "From a store: as it was then, as in 2026-11-28T05:00; UTC unless it says else.")
+  private @Nullable String time;
+
+  @Option(
+      names = "--at-position",
+      paramLabel = "N",
+      description = "From a store: as it was at this position.")
+  private @Nullable Long position;
+
+  @Option(
+      names = "--history",
+      paramLabel = "NAME",
+      description = "From a store: of this life of the cluster; default: the newest.")
+  private @Nullable String history;
+
+  @Option(
+      names = "--snapshot-key",
+      paramLabel = "FILE",
+      description = "From a store: the secret key of age that opens it.")
+  private @Nullable String key;
+
+  /** Whether a store is meant, and no single file. */
+  boolean isStore(String source) {
+    boolean store = ObjectStore.isUrl(source) || Files.isDirectory(Path.of(source));
+    if (!store && !point().equals(RestorePoint.NEWEST)) {
+      throw new ControlException(
+          Kind.INVALID,
+          "cannot choose a moment in %s: it is no snapshot store; leave the option out"
+              .formatted(source));
+    }
+    return store;
+  }
+
+  /** Makes the database; returns what it is, in words. */
+  String restore(Environment environment, String store, Path target) throws IOException {
+    Archive archive = FeedOptions.archive(store, Optional.ofNullable(key), environment.variables());
+    Consumer<String> progress =
+        words ->
+            environment
+                .terminal()
+                .ifPresent(
+                    terminal -> environment.err().append(Terminal.LINE_ANEW).append(words).flush());
+    try {
+      Retrieval.Restored done = new Retrieval(archive, progress).restore(point(), target);
+      return "position %d of %s in history %s, from the snapshot at position %d"
+          .formatted(
+              done.position(), done.time(), done.snapshot().history(), done.snapshot().position());
+    } finally {
+      progress.accept("");
+    }
+  }
+
+  private RestorePoint point() {
+    return new RestorePoint(
+        Optional.ofNullable(history),
+        Optional.ofNullable(time).map(RestoreOptions::instant),
+        Optional.ofNullable(position));
+  }
+
+  private static Instant instant(String text) {
+    try {
+      return OffsetDateTime.parse(text.matches(".*T[0-9:.]+") ? text + "Z" : text).toInstant();
+    } catch (DateTimeParseException e) {
+      throw new ControlException(
+          Kind.INVALID,
+          "at: must be as in 2026-11-28T05:00 or 2026-11-28T06:00:30+01:00 (got %s)"
+              .formatted(text),
+          e);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.Holdings;
+import dev.marmot.node.archive.KeepPolicy;
+import dev.marmot.node.archive.StoredFile;
+import dev.marmot.node.config.FeedOptions;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command that looks into a snapshot store, and asks no node. Confined to the main thread. */
+abstract class StoreCommand implements Callable<Integer> {
+  private final Environment environment;
+
+  @Parameters(paramLabel = "STORE", description = "As for marmot run --snapshot-store.")
+  private String store = "";
+
+  StoreCommand(Environment environment) {
+    this.environment = environment;
+  }
+
+  /** Returns what is to be printed. */
+  abstract String run(Archive archive) throws IOException;
+
+  @Override
+  public final Integer call() throws IOException {
+    environment
+        .out()
+        .println(run(FeedOptions.archive(store, Optional.empty(), environment.variables())));
+    return ExitCode.OK.number();
+  }
+
+  /** {@code marmot snapshot list}. */
+  @Command(
+      description = "Shows the snapshots in a store, and how far the changes after each one go.",
+      mixinStandardHelpOptions = true)
+  static final class ListSnapshots extends StoreCommand {
+    @Option(names = "--json", description = "For scripts: one JSON object.")
+    private boolean json;
+
+    ListSnapshots(Environment environment) {
+      super(environment);
+    }
+
+    @Override
+    String run(Archive archive) throws IOException {
+      Holdings holdings = archive.holdings();
+      TextTable table = new TextTable().row("HISTORY", "SAVED", "POSITION", "BYTES", "CHANGES TO");
+      JsonArray all = new JsonArray();
+      for (StoredFile snapshot : holdings.snapshots()) {
+        long bytes = holdings.bytes(snapshot);
+        long reach = holdings.reach(snapshot);
+        table.row(
+            snapshot.history(),
+            snapshot.time().toString(),
+            "" + snapshot.position(),
+            "%,d".formatted(bytes),
+            "" + reach);
+        all.add(
+            JsonObject.of(
+                "history",
+                snapshot.history(),
+                "saved",
+                snapshot.time(),
+                "position",
+                snapshot.position(),
+                "bytes",
+                bytes,
+                "changesTo",
+                reach));
+      }
+      if (json) {
+        return JsonObject.of("snapshots", all).encode();
+      }
+      StringBuilder text = new StringBuilder();
+      table.appendTo(text);
+      return all.isEmpty() ? "no snapshot in " + archive.store() : text.toString().stripTrailing();
+    }
+  }
+
+  /** {@code marmot snapshot prune}. */
+  @Command(
+      description = "Deletes from a store what is not to be kept; nodes do so after each snapshot.",
+      mixinStandardHelpOptions = true)
+  static final class Prune extends StoreCommand {
+    @Option(
+        names = "--keep",
+        required = true,
+        paramLabel = "Nd/Nw/Nm",
+        description = "As for marmot run --snapshot-keep.")
+    private String keep = "";
+
+    @Option(names = "--dry-run", description = "Only name what would be deleted.")
+    private boolean dry;
+
+    Prune(Environment environment) {
+      super(environment);
+    }
+
+    @Override
+    String run(Archive archive) throws IOException {
+      KeepPolicy policy;
+      try {
+        policy = KeepPolicy.parse(keep);
+      } catch (IllegalArgumentException e) {
+        throw new ControlException(
+            Kind.INVALID, "keep: %s (got %s)".formatted(e.getMessage(), keep), e);
+      }
+      List<StoredFile> surplus = policy.surplus(archive.holdings(), Instant.now());
+      if (dry) {
+        return surplus.stream().map(file -> file.name() + "\n").collect(Collectors.joining())
+            + surplus.size()
+            + " files would be deleted";
+      }
+      archive.delete(surplus);
+      return surplus.size() + " files deleted";
+    }
+  }
+}

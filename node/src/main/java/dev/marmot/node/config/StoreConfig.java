@@ -1,0 +1,13 @@
+package dev.marmot.node.config;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.KeepPolicy;
+import java.time.Duration;
+
+/**
+ * What a node does with its snapshot store. Immutable.
+ *
+ * @param every between two snapshots
+ * @param shipEvery between two shipments of changes: so much is lost with the whole cluster
+ */
+public record StoreConfig(Archive archive, Duration every, Duration shipEvery, KeepPolicy keep) {}

@@ -1,0 +1,66 @@
+package dev.marmot.node.discovery;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.peer.PeerWatch;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Looks for members again while one does not answer: all may have moved at once. Thread-safe; works
+ * on a thread of its own.
+ */
+public final class Rediscovery implements AutoCloseable {
+  private static final long EVERY_SECONDS = 2;
+
+  private final NodeConfig config;
+  private final RaftNode raft;
+  private final PeerWatch peers;
+  private final ScheduledExecutorService thread;
+  private volatile List<String> warnings = List.of();
+
+  /** Begins at once; with fixed addresses it does nothing. */
+  public Rediscovery(NodeConfig config, RaftNode raft, PeerWatch peers) {
+    this.config = config;
+    this.raft = raft;
+    this.peers = peers;
+    this.thread = JobThread.open(config.self() + "-discovery");
+    if (config.raft().search().isPresent()) {
+      var unused =
+          thread.scheduleWithFixedDelay(this::look, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private void look() {
+    try {
+      if (raft.members().stream().map(Member::id).anyMatch(this::isMissed)) {
+        Lookup.addresses(config.raft().search().orElseThrow())
+            .forEach(address -> raft.meet(address.host(), address.port()));
+      }
+      warnings = List.of();
+    } catch (IOException | RuntimeException e) {
+      warnings = List.of("cannot look for a node that is missed: " + e.getMessage());
+    }
+  }
+
+  /** It has no name when another node answers at its address. */
+  private boolean isMissed(NodeId node) {
+    return !node.equals(config.self())
+        && peers.peer(node).filter(peer -> peer.reachable() && !peer.name().isEmpty()).isEmpty();
+  }
+
+  /** The name that does not resolve, if any. */
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}

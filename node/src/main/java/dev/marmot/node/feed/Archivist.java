@@ -1,0 +1,155 @@
+package dev.marmot.node.feed;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.Holdings;
+import dev.marmot.node.archive.StoredFile;
+import dev.marmot.node.config.StoreConfig;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.snapshot.SnapshotSaver;
+import dev.marmot.proto.v1.SaveSnapshotReply;
+import dev.marmot.raft.Failures;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the snapshot store up to date: changes often, snapshots when they are due. Thread-safe. */
+final class Archivist {
+  /** Among the sinks; none of those can have this name. */
+  static final String NAME = "_snapshots";
+
+  private static final Logger log = LoggerFactory.getLogger(Archivist.class);
+
+  private final FeedParts parts;
+  private final StoreConfig config;
+  private final Archive archive;
+  private final SnapshotSaver saver;
+
+  Archivist(FeedParts parts, StoreConfig config, SnapshotSaver saver) {
+    this.parts = parts;
+    this.config = config;
+    this.archive = config.archive();
+    this.saver = saver;
+  }
+
+  /** Stores a snapshot now, on the saver's thread. */
+  CompletionStage<SaveSnapshotReply> save() {
+    String history = parts.book().history();
+    if (history.isEmpty()) {
+      throw new ControlException(
+          Kind.UNAVAILABLE,
+          "cannot store a snapshot yet: the leader of the order log has not answered; try again");
+    }
+    return saver.save(
+        (snapshot, task) -> {
+          long size = Files.size(snapshot.path());
+          StoredFile saved =
+              archive.save(
+                  snapshot,
+                  history,
+                  parts.options().excluded(),
+                  done -> task.step("stores the snapshot", () -> done, () -> size));
+          return SaveSnapshotReply.newBuilder().setFile(saved.name()).setBytes(size);
+        });
+  }
+
+  /** What the store has says where to go on, so it may be emptied or exchanged. */
+  void run(Duty duty) throws IOException, InterruptedException {
+    String history = parts.book().history();
+    Holdings holdings = archive.holdings();
+    Optional<StoredFile> newest = holdings.newest(snapshot -> snapshot.history().equals(history));
+    long reach = newest.map(holdings::reach).orElse(SinkBook.LOST);
+    long oldest = parts.ready().span().oldest();
+    if (newest.isPresent() && reach < oldest) {
+      log.atWarn()
+          .addKeyValue("after", reach)
+          .addKeyValue("upTo", oldest)
+          .log("changes are missing in the snapshot store; a new snapshot is made");
+    }
+    long shipped = reach >= oldest ? reach : Math.max(oldest, holdings.shipped(history));
+    Timetable schedule =
+        new Timetable(
+            newest
+                .filter(it -> reach >= oldest)
+                .map(it -> it.time().plus(config.every()))
+                .orElse(Instant.MIN),
+            shipped);
+    try (FeedCursor cursor = new FeedCursor(parts, new FeedStart.After(shipped, ""))) {
+      while (!duty.isEnding() && history.equals(parts.book().history())) {
+        long goal = parts.ready().span().newest();
+        shipped =
+            archive.ship(
+                history,
+                shipped,
+                () ->
+                    cursor.position() >= goal && cursor.isBetweenPositions()
+                        ? List.of()
+                        : cursor.next(),
+                parts.directory().resolve("shipment"));
+        schedule.step(duty);
+        if (schedule.hasBase) {
+          parts.book().merge(duty.sink().toBuilder().setPosition(cursor.position()).build());
+        }
+        if (cursor.position() >= goal) {
+          Thread.sleep(config.shipEvery().toMillis());
+        }
+      }
+    }
+  }
+
+  /** When snapshots are made; changes are shipped meanwhile. Confined to the duty's thread. */
+  private final class Timetable {
+    private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
+
+    private final long first;
+    private Instant due;
+    private @Nullable CompletableFuture<SaveSnapshotReply> saving;
+    private boolean failed;
+
+    /** Whether the store has a snapshot that the changes from the first position on continue. */
+    private boolean hasBase;
+
+    Timetable(Instant due, long first) {
+      this.due = due;
+      this.first = first;
+      this.hasBase = !due.equals(Instant.MIN);
+    }
+
+    void step(Duty duty) {
+      if (saving == null && Instant.now().isAfter(due)) {
+        saving = save().toCompletableFuture();
+      } else if (saving != null && saving.isDone()) {
+        finish(saving, duty);
+        saving = null;
+      }
+      if (!failed) {
+        duty.succeeded();
+      }
+    }
+
+    private void finish(CompletableFuture<SaveSnapshotReply> saved, Duty duty) {
+      due = Instant.now().plus(AFTER_FAILURE);
+      try {
+        hasBase |= saved.join().getPositionIndex() >= first;
+        if (hasBase) {
+          due = Instant.now().plus(config.every());
+        }
+        archive.delete(config.keep().surplus(archive.holdings(), Instant.now()));
+        failed = false;
+      } catch (CompletionException | IOException e) {
+        failed = true;
+        duty.show(Failures.root(e));
+      }
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package dev.marmot.node.feed;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.CallHandlers;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.node.feed.event.EventFilter;
+import dev.marmot.node.feed.event.EventWriter;
+import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.snapshot.SnapshotSaver;
+import dev.marmot.proto.v1.ChangesRequest;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.SaveSnapshotReply;
+import dev.marmot.proto.v1.SaveSnapshotRequest;
+import dev.marmot.proto.v1.SinksReply;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.feed.FeedGapException;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The change feed and the snapshot store of a node (docs/feed.md). Without the option it has no
+ * thread and no file. Thread-safe.
+ */
+public final class Feed implements AutoCloseable {
+  private final FeedParts parts;
+  private final SnapshotSaver saver;
+  private final Optional<MirrorKeeper> keeper;
+  private final Optional<Archivist> archivist;
+  private final Duties duties;
+  private final SinksHandler sinks;
+
+  /** Call it before the raft logs are started. */
+  public Feed(
+      NodeConfig config,
+      SqliteReplicaStore store,
+      Replicator replicator,
+      RaftNode raft,
+      TurnDealer dealer,
+      SnapshotSaver saver) {
+    this.parts =
+        new FeedParts(
+            config,
+            directory(config),
+            store.options(),
+            store.charset(),
+            new MirrorView(),
+            dealer.book());
+    this.saver = saver;
+    this.keeper =
+        config.feed().enabled()
+            ? Optional.of(
+                new MirrorKeeper(parts, dealer.book().states().getCluster(), replicator, raft))
+            : Optional.empty();
+    this.archivist = config.feed().store().map(where -> new Archivist(parts, where, saver));
+    this.duties = new Duties(parts, raft, archivist);
+    this.sinks = new SinksHandler(parts, duties);
+  }
+
+  static Path directory(NodeConfig config) {
+    return config.raft().directory().resolve("feed");
+  }
+
+  /** Call it once the node replicates. */
+  public void start() {
+    if (keeper.isPresent()) {
+      keeper.get().start();
+      duties.start();
+    }
+  }
+
+  /** The calls of operators that it answers. */
+  public CallHandlers handlers() {
+    return new CallHandlers()
+        .atOnce(ControlGrpc.getSinksMethod(), request -> status())
+        .atOnce(ControlGrpc.getAddSinkMethod(), sinks::add)
+        .atOnce(ControlGrpc.getRemoveSinkMethod(), sinks::remove)
+        .atOnce(ControlGrpc.getReplaySinkMethod(), sinks::replay)
+        .on(ControlGrpc.getSaveSnapshotMethod(), this::save);
+  }
+
+  private CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
+    if (!request.getFile().isEmpty()) {
+      return saver.save(request);
+    }
+    return archivist
+        .orElseThrow(
+            () ->
+                new ControlException(
+                    Kind.INVALID,
+                    "cannot save a snapshot: this node has no snapshot-store; name a file"))
+        .save();
+  }
+
+  /** What is kept, and how far each sink is. */
+  public SinksReply status() {
+    return sinks.show();
+  }
+
+  /** What a ready node tells, too. */
+  public List<String> warnings() {
+    if (keeper.isEmpty()) {
+      return List.of();
+    }
+    SinksReply now = status();
+    return Stream.concat(
+            Stream.of(now.getWaiting())
+                .filter(why -> !why.isEmpty())
+                .map(why -> "the feed waits: " + why),
+            now.getSinksList().stream()
+                .filter(sink -> !sink.getError().isEmpty())
+                .map(
+                    sink -> "sink %s is not fed; see marmot feed status".formatted(sink.getName())))
+        .toList();
+  }
+
+  /** See {@link dev.marmot.node.control.ControlPlane#changes}. */
+  public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches)
+      throws InterruptedException {
+    FeedStart start;
+    EventFilter filter;
+    try {
+      start = FeedStart.parse(request.getFrom().isEmpty() ? "now" : request.getFrom());
+      filter =
+          EventFilter.of(
+              Map.of(
+                  "tables",
+                  request.getTables(),
+                  "omit",
+                  request.getOmit(),
+                  "operations",
+                  request.getOperations(),
+                  "format",
+                  request.getFormat()));
+    } catch (IllegalArgumentException e) {
+      throw new ControlException(Kind.INVALID, String.valueOf(e.getMessage()), e);
+    }
+    try (FeedCursor cursor = new FeedCursor(parts, start)) {
+      EventWriter events =
+          new EventWriter(
+              parts.source(),
+              filter,
+              Optional.empty(),
+              batch -> {
+                cursor.check();
+                batches.accept(batch);
+              });
+      while (true) {
+        cursor.tell(filter, events);
+        cursor.await();
+      }
+    } catch (FeedGapException e) {
+      throw new ControlException(Kind.GONE, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try {
+      duties.close();
+    } finally {
+      keeper.ifPresent(MirrorKeeper::close);
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package dev.marmot.node.feed.event;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.protobuf.ByteString;
+import dev.marmot.node.feed.event.ChangeEvent.Kind;
+import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.codec.SchemaCodec;
+import dev.marmot.sqlite.feed.RowChange;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes events of the pieces of the feed, in their order, and hands them on in batches of bounded
+ * size. Confined to one thread.
+ */
+public final class EventWriter {
+  private static final JsonFactory JSON = new JsonFactory();
+  private static final int BATCH_BYTES = 512 << 10;
+
+  private final FeedSource source;
+  private final EventFilter filter;
+  private final ValueJson values;
+  private final Consumer<List<ChangeEvent>> batches;
+  private final List<ChangeEvent> batch = new ArrayList<>();
+  private long bytes;
+
+  /** How many events the present position has had. */
+  private long count;
+
+  /**
+   * Tells one snapshot from another one at the same position, whose rows may come in another order.
+   */
+  private String attempt = "";
+
+  /** The fields that only one kind of event has. */
+  private interface Fields {
+    void write(JsonGenerator json) throws IOException;
+  }
+
+  /**
+   * @param hashKey needed if the filter hashes columns
+   */
+  public EventWriter(
+      FeedSource source,
+      EventFilter filter,
+      Optional<String> hashKey,
+      Consumer<List<ChangeEvent>> batches) {
+    this.source = source;
+    this.filter = filter;
+    this.values = new ValueJson(source.charset(), hashKey);
+    this.batches = batches;
+  }
+
+  /** Takes the next piece. A position of which nothing passes the filter has no events. */
+  public void add(FeedPiece piece) {
+    if (isSnapshot(piece)) {
+      begin(piece);
+    }
+    if (!piece.getSchemaAfter().isEmpty() && filter.passes('s')) {
+      begin(piece);
+      SchemaJson schema =
+          new SchemaJson(
+              SchemaCodec.decode(piece.getSchemaBefore().toByteArray()),
+              SchemaCodec.decode(piece.getSchemaAfter().toByteArray()),
+              filter,
+              values);
+      emit(piece, Kind.SCHEMA, null, schema::write);
+    }
+    rows(piece, RowChange.of(piece));
+    if (piece.getLast() && count > 0) {
+      emit(
+          piece,
+          Kind.END,
+          null,
+          json -> {
+            json.writeStringField("status", "END");
+            json.writeNumberField("event_count", count - 1);
+          });
+      count = 0;
+    }
+  }
+
+  private static boolean isSnapshot(FeedPiece piece) {
+    return piece.getOrigin() == 0;
+  }
+
+  private void rows(FeedPiece piece, List<RowChange> changes) {
+    if (changes.isEmpty() || !filter.tables().match(changes.get(0).after().table())) {
+      return;
+    }
+    RowJson rows = new RowJson(changes.get(0).after().shape(), filter, values);
+    for (RowChange change : changes) {
+      if (filter.passes(change.operation())) {
+        begin(piece);
+        emit(piece, Kind.ROW, change.after(), json -> rows.write(json, change));
+      }
+    }
+  }
+
+  private void begin(FeedPiece piece) {
+    if (count == 0) {
+      attempt = isSnapshot(piece) ? ":%08x".formatted(ThreadLocalRandom.current().nextInt()) : "";
+      emit(piece, Kind.BEGIN, null, json -> json.writeStringField("status", "BEGIN"));
+    }
+  }
+
+  private void emit(FeedPiece piece, Kind kind, @Nullable RowImage row, Fields fields) {
+    String id = piece.getPosition() + ":" + count + attempt;
+    String table = row == null ? "" : row.table();
+    ByteString.Output out = ByteString.newOutput();
+    try (JsonGenerator json = JSON.createGenerator(out)) { // it ends the objects that are open
+      json.writeStartObject();
+      json.writeStringField("id", id);
+      if (filter.cloudEvents()) {
+        cloudEvent(json, piece, kind, table);
+        json.writeObjectFieldStart("data");
+        json.writeStringField("id", id);
+      }
+      fields.write(json);
+      json.writeNumberField("ts_ms", piece.getMillis());
+      source(json, piece, table);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    count++;
+    batch.add(
+        new ChangeEvent(
+            kind,
+            id,
+            piece.getPosition(),
+            source.history(),
+            table,
+            row == null ? 0 : row.keyHash(),
+            out.toByteString()));
+    bytes += out.size();
+    if (bytes >= BATCH_BYTES) {
+      flush();
+    }
+  }
+
+  /** CloudEvents 1.0, in its structured JSON format. */
+  private void cloudEvent(JsonGenerator json, FeedPiece piece, Kind kind, String table)
+      throws IOException {
+    json.writeStringField("specversion", "1.0");
+    json.writeStringField("source", "/marmot/" + source.cluster() + "/" + source.history());
+    json.writeStringField("type", "dev.marmot." + kind.name().toLowerCase(Locale.ROOT));
+    json.writeStringField("time", Instant.ofEpochMilli(piece.getMillis()).toString());
+    json.writeStringField("datacontenttype", "application/json");
+    if (!table.isEmpty()) {
+      json.writeStringField("subject", table);
+    }
+  }
+
+  private void source(JsonGenerator json, FeedPiece piece, String table) throws IOException {
+    json.writeObjectFieldStart("source");
+    json.writeStringField("name", source.cluster());
+    json.writeStringField("history", source.history());
+    json.writeNumberField("position", piece.getPosition());
+    json.writeNumberField("origin", piece.getOrigin());
+    json.writeBooleanField("snapshot", isSnapshot(piece));
+    if (!table.isEmpty()) {
+      json.writeStringField("table", table);
+    }
+    json.writeEndObject();
+  }
+
+  /** Hands on what has gathered, also when that is nothing. */
+  public void flush() {
+    batches.accept(List.copyOf(batch));
+    batch.clear();
+    bytes = 0;
+  }
+}

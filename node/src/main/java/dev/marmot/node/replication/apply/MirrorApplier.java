@@ -1,0 +1,91 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.Plan.Action;
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.FeedStore;
+import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.ReplicaStore;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Applies the order log to a mirror, by the rules of the {@link Applier}. No application is in the
+ * way there, so nothing waits, and all that happens belongs to a position
+ * (docs/internals/feed.md#the-mirror). Confined to one thread; of no use after a failure.
+ */
+public final class MirrorApplier {
+  /** No node has this id: every change set is somebody else's. */
+  private static final int NOBODY = 0;
+
+  private static final int MOST_ROWS = 5_000;
+  private static final int HELD_PAGE = 100;
+
+  private final FeedStore mirror;
+  private final ReplicaStore store;
+  private final Planner planner;
+  private final WriterWindow window;
+
+  public MirrorApplier(OrderedLogs logs, ChunkIndex chunks, FeedStore mirror) {
+    this.mirror = mirror;
+    this.store = mirror.replica();
+    this.planner = new Planner(logs, chunks, ProtocolRules.ALL);
+    this.window =
+        new WriterWindow(
+            ProtocolRules.ALL.windowKeys(), store.writers(), store.state().windowStart());
+  }
+
+  /** Applies what is next; false when there is nothing to do now. */
+  public boolean step() {
+    Optional<Plan> next = planner.next(store.state(), MOST_ROWS);
+    next.ifPresent(this::apply);
+    return next.isPresent();
+  }
+
+  private void apply(Plan plan) {
+    List<OrderedSchema> schema = plan.schemaChanges();
+    schema.forEach(
+        change -> mirror.follow(change, newest(plan.last()).orElseThrow().capturedMillis()));
+    try (ApplyTransaction tx = store.begin()) {
+      RowRules rules = new RowRules(tx, window, NOBODY, store.state().file(), ProtocolRules.ALL);
+      Batch batch = new Batch(tx, rules, window);
+      for (Plan.Entry entry : plan.entries()) {
+        Optional<ChangeSet> changes = newest(entry);
+        mirror.begin(
+            entry.index(),
+            changes.map(ChangeSet::origin).orElse(NOBODY),
+            changes.map(ChangeSet::capturedMillis).orElse(0L));
+        batch.apply(entry);
+        if (!schema.isEmpty()) {
+          retryHeld(tx, rules);
+        }
+        mirror.end();
+      }
+      batch.finish();
+      tx.commit();
+    }
+  }
+
+  /** The change sets of an entry are of one origin. */
+  private static Optional<ChangeSet> newest(Plan.Entry entry) {
+    return entry.actions().stream()
+        .filter(Action.Apply.class::isInstance)
+        .map(action -> ((Action.Apply) action).changes())
+        .reduce((older, newer) -> newer);
+  }
+
+  /** What the former schema refused may fit now. */
+  private static void retryHeld(ApplyTransaction tx, RowRules rules) {
+    List<Held> page = tx.heldBefore(Long.MAX_VALUE, HELD_PAGE);
+    while (!page.isEmpty()) {
+      for (Held row : page) {
+        var unused = rules.retry(row);
+      }
+      page = tx.heldBefore(page.get(page.size() - 1).id(), HELD_PAGE);
+    }
+  }
+}

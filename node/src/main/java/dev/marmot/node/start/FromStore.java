@@ -1,0 +1,77 @@
+package dev.marmot.node.start;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.RestorePoint;
+import dev.marmot.node.archive.Retrieval;
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.discovery.RollCall;
+import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.proto.v1.RollReply;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What {@code --restore-from} does where there is no SQLite file. Confined to the starting thread.
+ */
+public record FromStore(NodeConfig config, Consumer<String> progress) {
+  private static final Logger log = LoggerFactory.getLogger(FromStore.class);
+
+  /**
+   * A node that begins a cluster gets the newest state. The founders compare their files as always.
+   */
+  public void restore() throws IOException {
+    Optional<Archive> archive = config.feed().restoreFrom();
+    if (archive.isPresent()
+        && config.raft().join().isEmpty()
+        && !Files.exists(config.database())
+        && !NodeDirectory.hasIdentity(config.raft().directory())) {
+      Retrieval.Restored done =
+          new Retrieval(archive.get(), progress).restore(RestorePoint.NEWEST, config.database());
+      log.atInfo()
+          .addKeyValue("history", done.snapshot().history())
+          .addKeyValue("position", done.position())
+          .addKeyValue("time", done.time())
+          .log("database restored");
+    }
+  }
+
+  /**
+   * A node that joins gets the newest snapshot of this life of the cluster, and the rest from the
+   * members.
+   *
+   * @param directory where it is kept while it comes
+   * @return false when a member has to give one
+   */
+  boolean bring(List<Address> members, Path directory) throws IOException {
+    Optional<Archive> archive = config.feed().restoreFrom();
+    if (archive.isEmpty()) {
+      return false;
+    }
+    Path file = Files.createDirectories(directory).resolve("from-store.db");
+    try {
+      Files.deleteIfExists(file);
+      String history =
+          RollCall.ask(config, members).answers().stream()
+              .map(RollReply::getHistory)
+              .filter(name -> !name.isEmpty())
+              .findFirst()
+              .orElseThrow(() -> new IOException("no member knows of a snapshot store"));
+      new Retrieval(archive.get(), progress).fetch(history, file).place(config.database());
+      log.atInfo().addKeyValue("store", archive.get().store()).log("snapshot taken from the store");
+      return true;
+    } catch (IOException | SqliteReplicationException e) {
+      log.atWarn().addKeyValue("reason", e.getMessage()).log("no snapshot from the store");
+      return false;
+    } finally {
+      Files.deleteIfExists(file);
+    }
+  }
+}

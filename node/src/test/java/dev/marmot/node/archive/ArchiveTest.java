@@ -1,0 +1,109 @@
+package dev.marmot.node.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.marmot.node.archive.StoredFile.Sort;
+import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a store keeps, and how an upload goes on. */
+final class ArchiveTest {
+  @Test
+  void twoYearsOfPruning_keepEveryMomentOfAWeek_andWeeksAndMonths() {
+    Instant now = Instant.parse("2025-01-01T00:00:00Z");
+    Map<String, Long> store = new HashMap<>(Map.of("README", 1L));
+    StoredFile former =
+        new StoredFile("former", Sort.SNAPSHOTS, 5000, 0, now.minusSeconds(1), ".json");
+    Stream.of(former, new StoredFile("h", Sort.PARTS, 0, 1, now, ".zst"))
+        .forEach(file -> store.put(file.name(), 1L));
+    for (int day = 1; day < 730; day++) {
+      now = now.plus(Duration.ofDays(1));
+      Stream.of(
+              new StoredFile("h", Sort.CHANGES, day - 1, day, now, ".zst"),
+              new StoredFile("h", Sort.PARTS, day, 1, now, ".zst"),
+              new StoredFile("h", Sort.SNAPSHOTS, day, 1, now, ".json"))
+          .forEach(file -> store.put(file.name(), 1L));
+      KeepPolicy.parse("7d/4w/12m")
+          .surplus(Holdings.of(store), now)
+          .forEach(file -> store.remove(file.name()));
+    }
+    Holdings left = Holdings.of(store);
+    assertThat(left.snapshots())
+        .startsWith(former)
+        .hasSize(1 + 12 + 3 + 8)
+        .allMatch(snapshot -> left.parts(snapshot).size() == snapshot.number());
+    assertThat(store).containsKey("README").hasSize(2 + 2 * 23 + 7);
+    assertThat(
+            new RestorePoint(
+                    Optional.empty(), Optional.of(now.minus(Duration.ofDays(7))), Optional.empty())
+                .base(left)
+                .map(left::reach))
+        .contains(729L);
+  }
+
+  @Test
+  void upload_goesOnWithWhatFailed_andIsNoSnapshotBefore(@TempDir Path directory) throws Exception {
+    ObjectStore real = new DirectoryStore(directory.resolve("store"));
+    List<String> attempts = new ArrayList<>();
+    ObjectStore failing =
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                ObjectStore.class.getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (proxy, method, arguments) -> {
+                  assertThat(Holdings.of(real.list()).snapshots()).isEmpty();
+                  attempts.add(
+                      StoredFile.parse((String) arguments[0])
+                          .map(file -> file.sort() + " " + file.number())
+                          .orElseThrow());
+                  if (attempts.size() == 2) {
+                    throw new IOException("it is away");
+                  }
+                  return method.invoke(real, arguments);
+                });
+    Path file = directory.resolve("app.db");
+    try (Connection db = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      Statements.execute(db, "CREATE TABLE t AS SELECT zeroblob(70000000) AS v");
+    }
+    try (SqliteReplicaStore store = SqliteReplicaStore.open(file, StoreOptions.defaults("n1"));
+        StagedReplica staged = store.stage()) {
+      SqliteSnapshot snapshot = (SqliteSnapshot) staged.seal();
+      StoredFile saved =
+          new Archive(failing, Packing.PLAIN).save(snapshot, "h", TablePatterns.NONE, done -> {});
+      assertThat(attempts).containsExactly("PARTS 1", "PARTS 2", "PARTS 2", "SNAPSHOTS 2");
+      Archive archive = new Archive(real, Packing.PLAIN);
+      assertThat(
+              Files.mismatch(
+                  new Retrieval(archive, words -> {})
+                      .fetch("h", directory.resolve("back.db"))
+                      .path(),
+                  snapshot.path()))
+          .isEqualTo(-1);
+      archive.delete(archive.holdings().parts(saved).subList(1, 2));
+      assertThatThrownBy(
+              () -> new Retrieval(archive, words -> {}).fetch("h", directory.resolve("half.db")))
+          .hasMessageContaining("missing or damaged");
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.replication.ChunkListener;
+import dev.marmot.node.replication.apply.MirrorApplier;
+import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.sqlite.FeedStore;
+import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.feed.MirrorReader;
+import dev.marmot.sqlite.feed.Replay;
+import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/**
+ * What the feed makes of the order log of a schedule. A mirror ends with the rows of the nodes; one
+ * that is killed again and again tells the same pieces; and these make the same rows of a snapshot.
+ * Confined to the test's thread.
+ */
+final class FeedCheck {
+  private static final StoreOptions OPTIONS =
+      StoreOptions.defaults("mirror")
+          .withSchema(new SchemaPace(Duration.ZERO, Duration.ofHours(1)));
+  private final Path place;
+  private final SharedLogs logs;
+
+  FeedCheck(Path place, SharedLogs logs) {
+    this.place = place;
+    this.logs = logs;
+  }
+
+  void check(List<String> content, Random random) throws Exception {
+    Path restored = firstSnapshot(random);
+    Path calm = Files.copy(restored, place.resolve("calm.db"));
+    List<FeedPiece> pieces = follow(calm, () -> false);
+    assertThat(content(calm, random)).as("the mirror").isEqualTo(content);
+    assertThat(
+            follow(Files.copy(restored, place.resolve("killed.db")), () -> random.nextInt(4) == 0))
+        .as("the feed of a mirror that is killed")
+        .isEqualTo(pieces);
+    try (Replay replay = new Replay(restored, TablePatterns.NONE)) {
+      pieces.forEach(replay::apply);
+    }
+    assertThat(content(restored, random)).as("what is restored").isEqualTo(content);
+  }
+
+  private Path firstSnapshot(Random random) throws SQLException {
+    Path file = place.resolve("first.db");
+    try (RandomApplication application = new RandomApplication(0, file, random, line -> {})) {
+      application.create();
+    }
+    try (SqliteReplicaStore store = SqliteReplicaStore.open(file, OPTIONS);
+        StagedReplica staged = store.stage()) {
+      return ((SqliteSnapshot) staged.seal()).path();
+    }
+  }
+
+  private List<FeedPiece> follow(Path file, BooleanSupplier dies) {
+    boolean done = false;
+    while (!done) {
+      done = live(file, dies);
+    }
+    List<FeedPiece> pieces = new ArrayList<>();
+    try (MirrorReader reader = new MirrorReader(file, OPTIONS, -1)) {
+      Stream.generate(reader::next).takeWhile(more -> !more.isEmpty()).forEach(pieces::addAll);
+    }
+    return pieces;
+  }
+
+  /** Whether it came to the end of the log. */
+  private boolean live(Path file, BooleanSupplier dies) {
+    try (Mirror mirror = Mirror.open(file, OPTIONS)) {
+      SharedLogs.Copy copy = logs.new Copy();
+      ChunkIndex chunks = new ChunkIndex(mirror.replica()::state, ProtocolRules.ALL);
+      copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));
+      MirrorApplier applier = new MirrorApplier(copy, chunks, new Mortal(mirror, dies));
+      boolean more = true;
+      while (more) {
+        more = applier.step();
+      }
+      return true;
+    } catch (CancellationException killed) {
+      return false;
+    }
+  }
+
+  /** It dies where that is worst: between a schema change and its rows. */
+  private record Mortal(Mirror mirror, BooleanSupplier dies) implements FeedStore {
+    @Override
+    public ReplicaStore replica() {
+      return mirror.replica();
+    }
+
+    @Override
+    public void follow(OrderedSchema changes, long millis) {
+      mirror.follow(changes, millis);
+      if (dies.getAsBoolean()) {
+        throw new CancellationException();
+      }
+    }
+
+    @Override
+    public void begin(long position, int origin, long millis) {
+      mirror.begin(position, origin, millis);
+    }
+
+    @Override
+    public void end() {
+      mirror.end();
+    }
+  }
+
+  private static List<String> content(Path file, Random random) throws SQLException {
+    try (RandomApplication reader = new RandomApplication(0, file, random, line -> {})) {
+      return reader.content();
+    }
+  }
+}

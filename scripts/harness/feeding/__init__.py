@@ -1,0 +1,1 @@
+"""Checks of the change feed and of snapshot stores, with real servers: see docs/internals/testing.md."""

@@ -1,0 +1,23 @@
+package dev.marmot.sqlite;
+
+/**
+ * A replica that no application writes, and that notes what each entry of the order log does to it
+ * (docs/internals/feed.md#the-mirror). Confined to one thread.
+ */
+public interface FeedStore {
+  /** The rows. Nothing is ever pending in them. */
+  ReplicaStore replica();
+
+  /**
+   * Changes the schema and notes it, in one transaction. Done again, it does nothing.
+   *
+   * @param millis when the origin found the change, since 1970
+   */
+  void follow(OrderedSchema changes, long millis);
+
+  /** What the open transaction of the replica writes from now on happens at this position. */
+  void begin(long position, int origin, long millis);
+
+  /** That was all of the position. */
+  void end();
+}

@@ -1,0 +1,22 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader.StoredRow;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/** Sees what apply transactions do to the tables, inside the transaction and on its thread. */
+@FunctionalInterface
+public interface RowWatcher {
+  /**
+   * A row was written or deleted.
+   *
+   * @param image what came for it
+   * @param before null when there was no row under its key
+   * @param after null when there is none now
+   */
+  void changed(
+      TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after)
+      throws SQLException;
+}

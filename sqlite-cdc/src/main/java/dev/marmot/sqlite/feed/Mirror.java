@@ -1,0 +1,196 @@
+package dev.marmot.sqlite.feed;
+
+import dev.marmot.sqlite.FeedStore;
+import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.adoption.KnownFile;
+import dev.marmot.sqlite.adoption.SchemaFollower;
+import dev.marmot.sqlite.adoption.SchemaMemory;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.migration.FileSchema;
+import dev.marmot.sqlite.migration.IdentifiedTables;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
+import dev.marmot.sqlite.table.RowReader.StoredRow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A second copy of the rows, which has exactly what the order log says, with the spool of what
+ * changed in it (docs/internals/feed.md#the-mirror). Confined to one thread; others use a {@link
+ * MirrorReader}.
+ */
+public final class Mirror implements FeedStore, AutoCloseable {
+  private static final int CACHE_KIB = 16 << 10;
+  private static final long WAL_BYTES = 16 << 20;
+
+  private final OrderedCopy copy;
+  private final Connection connection;
+  private final StoreOptions options;
+  private final Spool spool;
+  private final WalSync wal;
+  private final IdentityHashMap<TableSchema, TableShape> shapes = new IdentityHashMap<>();
+  private PieceCutter cutter;
+
+  private Mirror(Path file, Connection connection, StoreOptions options) throws SQLException {
+    Statements.execute(connection, "PRAGMA main.journal_mode=WAL");
+    Statements.execute(connection, "PRAGMA main.journal_size_limit=" + WAL_BYTES);
+    Spool.create(connection);
+    this.connection = connection;
+    this.options = options;
+    this.copy = OrderedCopy.on(connection, options);
+    this.spool = new Spool(connection, options.clock());
+    this.wal = new WalSync(Path.of(file + "-wal"));
+    this.cutter = new PieceCutter(-1, 0, 0, spool::add);
+    Statements.execute(connection, "PRAGMA main.cache_size=-" + CACHE_KIB);
+    copy.side().watch(this::changed);
+  }
+
+  /**
+   * Opens a mirror, or makes one of a sealed snapshot.
+   *
+   * @param options of the file that it mirrors, in which schema changes replicate
+   */
+  public static Mirror open(Path file, StoreOptions options) {
+    try {
+      Connection connection = OrderedCopy.connect(file);
+      try {
+        return new Mirror(file, connection, options);
+      } catch (SQLException | RuntimeException e) {
+        connection.close();
+        throw e;
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("open the mirror " + file, e);
+    }
+  }
+
+  @Override
+  public ReplicaStore replica() {
+    return copy.store();
+  }
+
+  @Override
+  public void begin(long position, int origin, long millis) {
+    cutter = new PieceCutter(position, origin, millis, spool::add);
+  }
+
+  private void changed(
+      TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after) {
+    TableShape shape = shapes.computeIfAbsent(table, TableSchema::shape);
+    RowImage old = before == null ? null : RowChange.image(shape, before, image.keyHash());
+    if (after != null) {
+      // Another node may send larger rows than this one reads.
+      RowImage now = after.whole() ? RowChange.image(shape, after, image.keyHash()) : image.plain();
+      if (old == null) {
+        cutter.add(new RowChange('c', now.keyOnly(), now));
+      } else if (!old.sameContent(now)) {
+        cutter.add(new RowChange('u', old, now));
+      }
+    } else if (old != null) {
+      cutter.add(new RowChange('d', old, old.keyOnly()));
+    }
+  }
+
+  @Override
+  public void end() {
+    if (cutter.hasRows() || spool.has(cutter.position())) {
+      cutter.end();
+    }
+  }
+
+  @Override
+  public void follow(OrderedSchema changes, long millis) {
+    shapes.clear();
+    begin(changes.position(), changes.origin(), millis);
+    var unused =
+        transact(
+            "change the schema of the mirror",
+            () -> {
+              FileSchema before = SchemaMemory.load(connection).orElseThrow().schema();
+              DatabaseSchema tables =
+                  IdentifiedTables.of(options.schemaReader().read(connection), before);
+              KnownFile now = SchemaFollower.follow(connection, copy.hooks(), options, changes);
+              if (now.schema().version() != before.version()) {
+                noteRowsWithoutRoom(tables, now);
+                cutter.schema(changes.changes(), before, now.schema());
+              }
+              return now;
+            });
+  }
+
+  /**
+   * A conversion logs the keys of rows that the new schema refuses. They are told as deleted before
+   * it, so that a consumer can make the same change, and leave the log, from which nobody captures
+   * here.
+   */
+  private void noteRowsWithoutRoom(DatabaseSchema before, KnownFile now) throws SQLException {
+    Map<Long, TableSchema> byNumber = new HashMap<>();
+    before
+        .tables()
+        .values()
+        .forEach(table -> byNumber.put(now.numbers().getOrDefault(table.identity(), 0L), table));
+    try (ChangeLog log = ChangeLog.open(connection)) {
+      log.tail(
+          0,
+          (seq, number, row) -> {
+            TableSchema table = Objects.requireNonNull(byNumber.get(number));
+            CanonicalKey keys = new CanonicalKey(table, before.encoding());
+            List<SqliteValue> key = log.key(row, RowReader.keyArity(table));
+            RowImage gone =
+                new RowImage(
+                    table.shape(), key, List.of(), true, false, keys.keyHash(keys.encode(key)));
+            cutter.add(new RowChange('d', gone, gone));
+            return true;
+          });
+    }
+    Statements.execute(connection, "DELETE FROM main.__marmot_change_log");
+  }
+
+  /** Keeps the spool within its limits; returns what it has then. */
+  public SpoolSpan trim(long mostBytes, Duration mostAge) {
+    return transact(
+        "trim the spool of the feed",
+        () -> {
+          spool.trim(mostBytes, mostAge);
+          return Spool.span(connection);
+        });
+  }
+
+  /** Makes what is committed survive a power loss. */
+  public void sync() throws IOException {
+    wal.sync();
+  }
+
+  private <T> T transact(String what, Waiting.Action<T> action) {
+    try {
+      return Waiting.immediately(connection, what, action);
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot(what, e);
+    }
+  }
+
+  @Override
+  public void close() {
+    copy.store().close();
+  }
+}

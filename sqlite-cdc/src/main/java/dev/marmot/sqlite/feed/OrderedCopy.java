@@ -1,0 +1,38 @@
+package dev.marmot.sqlite.feed;
+
+import dev.marmot.sqlite.adoption.Header;
+import dev.marmot.sqlite.apply.WriteSide;
+import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.snapshot.StagedStore;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** A sealed snapshot that is open to be written again. Confined to one thread. */
+record OrderedCopy(Connection connection, Hooks hooks, WriteSide side, StagedStore store) {
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+
+  static Connection connect(Path file) throws SQLException {
+    return new DatabaseFile(file, LOCK_WAIT).connect();
+  }
+
+  static OrderedCopy on(Connection connection, StoreOptions options) throws SQLException {
+    Hooks hooks = new Hooks(options.schemaReader(), () -> {}, options.gaps());
+    Bookkeeping.create(connection, new SecureRandom()); // an older version made fewer tables
+    var unused = hooks.install(connection, true, 0);
+    // Only Marmot changes this file, so the application's schema is still the one that is known.
+    Statements.execute(
+        connection, "UPDATE __marmot_schema SET cookie=" + Header.read(connection).cookie());
+    BookkeepingMemory memory = BookkeepingMemory.load(connection, options.clock());
+    WriteSide side = WriteSide.open(connection, hooks, memory, true, options);
+    return new OrderedCopy(
+        connection, hooks, side, new StagedStore(connection, side, hooks, options, memory.state()));
+  }
+}

@@ -1,0 +1,74 @@
+package dev.marmot.sqlite.feed;
+
+import com.google.protobuf.ByteString;
+import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.proto.v1.SchemaPart;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.codec.SchemaCodec;
+import dev.marmot.sqlite.codec.Slicer;
+import dev.marmot.sqlite.migration.FileSchema;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Cuts what happens at one position into pieces of bounded size. Confined to one thread. */
+final class PieceCutter {
+  private final FeedPiece head;
+  private final Consumer<FeedPiece> pieces;
+  private final List<RowImage> images = new ArrayList<>();
+  private final StringBuilder operations = new StringBuilder();
+  private long bytes;
+
+  PieceCutter(long position, int origin, long millis, Consumer<FeedPiece> pieces) {
+    this.head =
+        FeedPiece.newBuilder().setPosition(position).setOrigin(origin).setMillis(millis).build();
+    this.pieces = pieces;
+  }
+
+  long position() {
+    return head.getPosition();
+  }
+
+  boolean hasRows() {
+    return !images.isEmpty();
+  }
+
+  void add(RowChange change) {
+    if (hasRows()
+        && (bytes >= Slicer.PIECE_BYTES || !images.get(0).table().equals(change.after().table()))) {
+      cut(false);
+    }
+    operations.append(change.operation());
+    images.add(change.before());
+    images.add(change.after());
+    bytes += Slicer.rawBytes(change.before()) + Slicer.rawBytes(change.after());
+  }
+
+  void schema(List<SchemaPart> parts, FileSchema before, FileSchema after) {
+    if (hasRows()) {
+      cut(false);
+    }
+    pieces.accept(
+        head.toBuilder()
+            .addAllSchema(parts)
+            .setSchemaBefore(ByteString.copyFrom(SchemaCodec.encode(before)))
+            .setSchemaAfter(ByteString.copyFrom(SchemaCodec.encode(after)))
+            .build());
+  }
+
+  void end() {
+    cut(true);
+  }
+
+  private void cut(boolean last) {
+    FeedPiece.Builder piece = head.toBuilder().setLast(last).setOperations(operations.toString());
+    if (hasRows()) {
+      piece.setRows(ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(images)));
+    }
+    pieces.accept(piece.build());
+    images.clear();
+    operations.setLength(0);
+    bytes = 0;
+  }
+}
