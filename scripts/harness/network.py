@@ -33,21 +33,27 @@ def isolate():
 class CabledNode(Node):
     """A node in a network namespace of its own; a context at whose end that is gone."""
 
-    def __init__(self, number, home):
+    def __init__(self, number, home, switch=None):
+        """switch: in place of the bridge."""
         super().__init__(number, home, f"{NETWORK}.{number}:{RAFT}", PANE)
         self.space, self.plug = f"marmot-{os.getpid()}-{number}", f"plug{number}"
+        self.switch = switch
 
     def __enter__(self):
         ip("netns", "add", self.space)
-        ip("link", "add", self.plug, "type", "veth", "peer", "name", "eth0", "netns", self.space)
-        ip("link", "set", self.plug, "master", "bridge0", "up")
+        if self.switch:
+            ip("link", "set", self.plug, "netns", self.space, "name", "eth0", "mtu", "9000")
+        else:
+            ip("link", "add", self.plug, "type", "veth", "peer", "name", "eth0", "netns", self.space)
+            ip("link", "set", self.plug, "master", "bridge0", "up")
         ip("-n", self.space, "link", "set", "lo", "up")
         self.move(self.number)
         return self
 
     def __exit__(self, *_):
         self.kill()
-        ip("link", "delete", self.plug)
+        if not self.switch:
+            ip("link", "delete", self.plug)
         ip("netns", "delete", self.space)
 
     @property

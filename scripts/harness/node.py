@@ -50,10 +50,15 @@ class Node(Program):
         super().__init__(f"node {number}", os.path.join(home, "marmot.log"))
         os.makedirs(home, exist_ok=True)
         self.number, self.home, self.address, self.pane = number, home, address, pane
-        self.db = os.path.join(home, "app.db")
         self.options = []  # of `marmot run`, beside those that every node has
+        self.variables = {}  # of its environment
         self.launcher = LAUNCHER  # of the version that it runs
         self.disk = None  # a power.Disk, where power may be lost
+
+    @property
+    def db(self):
+        """Its SQLite file."""
+        return os.path.join(self.home, "app.db")
 
     @property
     def raft(self):
@@ -78,7 +83,7 @@ class Node(Program):
 
     def start(self):
         """Returns at once; see `ready`."""
-        self.run(self.command(), self.environment())
+        self.run(self.command(), self.environment(**self.variables))
 
     def stop(self):
         """Asks it to end, as an operator does, and waits for that."""
@@ -174,8 +179,3 @@ class Node(Program):
     def connect(self):
         """A connection to its SQLite file, as an application has one; every statement is a transaction."""
         return sqlite3.connect(self.db, timeout=60, isolation_level=None)
-
-    def memory(self, what="VmRSS"):
-        """MiB: VmRSS now, VmHWM at most."""
-        with open(f"/proc/{self.process.pid}/status", encoding="utf-8") as status:
-            return next(int(line.split()[1]) for line in status if line.startswith(what)) / 1024

@@ -36,6 +36,11 @@ class Program:
             return None
         return f"{self.name} ended with code {code}: {self.said()[-1500:]}"
 
+    def memory(self, what="VmRSS"):
+        """MiB: VmRSS now, VmHWM at most."""
+        with open(f"/proc/{self.process.pid}/status", encoding="utf-8") as status:
+            return next(int(line.split()[1]) for line in status if line.startswith(what)) / 1024
+
     def said(self):
         """Its log."""
         with open(self.log, encoding="utf-8", errors="replace") as log:

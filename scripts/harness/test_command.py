@@ -25,7 +25,7 @@ class Options(unittest.TestCase):
         self.assertIn("cannot measure speeed: choose from speed, large", told.getvalue())
 
     def test_every_command_explains_itself(self):
-        for name in ("bench-hooks", "check-guarantees", "check-starts", "measure", "properties", "simulate"):
+        for name in ("bench-hooks", "torture", "check-starts", "measure", "properties", "simulate"):
             told = subprocess.run([os.path.join(SCRIPTS, name), "--help"], capture_output=True, text=True, check=True)
             self.assertIn("Exit code 0:", told.stdout, name)
 

@@ -3,6 +3,7 @@ import contextlib
 import glob
 import json
 import os
+import pathlib
 import random
 import time
 from collections import Counter
@@ -31,7 +32,8 @@ def follow_files(folder, path):
     """Makes a file of what a sink of files has got; returns the ids of the events."""
     follower, ids = Follower(path), []
     for name in sorted(glob.glob(f"{folder}/*.jsonl*")):
-        for line in output("zstd", "--decompress", "--stdout", "--force", name).split("\n")[:-1]:
+        text = output("zstdcat", name) if name.endswith(".zst") else pathlib.Path(name).read_text("utf-8", "replace")
+        for line in text.split("\n")[:-1]:
             event = json.loads(line)
             follower.take(event)
             ids.append(event["id"])

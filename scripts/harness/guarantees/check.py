@@ -1,75 +1,129 @@
 """Runs the load, the faults and the readers; judges; reports."""
+import functools
 import random
+import shlex
+import sqlite3
 import subprocess
 import sys
 import time
 from collections import Counter
 
-from .. import command, power
-from ..node import marmot
-from ..program import ProgramEnded, failures
-from . import coverage, fates, journal, judge, rows
+from .. import command
+from ..feeding.progress import await_sink
+from ..feeding.sinks import follow_files
+from ..program import ProgramEnded, failures, kill_together
+from . import blog, coverage, fates, journal, judge, report, rows, surroundings
 from .faults import Faults
+from .health import Health
 from .history import Anomaly, Passed, Snapshot, committed
-from .load import LoadedCluster, servers
+from .load import LoadedCluster
+from .losses import Losses
+from .operations import Operations, post
 from .options import parse, parser
+from .site import Site
 
 MOST_PRINTED = 40
+GROUPS = ("processes", "operations", "losses", "network", "full", "clocks")
+NO_PROOF = ("not exercised", "slow", "error", "unbounded")  # of a planted bug
 
 
 def options():
-    """Those of scripts/check-guarantees."""
-    made = parser("check-guarantees", """\
-Checks Marmot's guarantees on real processes that are killed and paused under load.
+    """Those of scripts/torture."""
+    made = parser("torture", """\
+Checks Marmot's guarantees on real processes, under load and faults: see docs/reliability.md.
 
-Beside each node an application writes and another one reads; what they saw is judged in the end:
-see docs/internals/testing.md. Needs the built jar. Exit code 0: no anomaly.""")
-    made.add_argument("--minutes", type=float, default=5, help="how long load and faults last (%(default)s)")
+  processes   kills, pauses and restarts of nodes and applications
+  operations  joins, removals, moves, drains, resharding, backups, migrations
+  losses      files, raft directories and servers that are lost, set back or damaged
+  network     partitions, also one-way; late, lost and doubled frames (Linux, as root; needs iproute2)
+  full        full disks (Linux, as root)
+  clocks      clocks that jump (needs a C compiler)
+  power       losses of power (needs a C compiler); not with losses, full or clocks
+
+Beside each node two applications write and one reads; what they saw is judged in the end. Exit code 0: no anomaly.""")
+    made.add_argument("--faults", type=lambda text: text.split(","), default=GROUPS,
+                      help="some of those above, with commas (all but power)")
+    made.add_argument("--minutes", type=float, default=5,
+                      help="how long they last at least; each kind happens at least once (%(default)s)")
     made.add_argument("--rate", type=float, default=20,
                       help="transactions, and snapshots, per second and node (%(default)s)")
-    made.add_argument("--short", action="store_true", help="only the basic faults, each short")
-    made.add_argument("--power", action="store_true",
-                      help="only losses of power, of one node to all; needs a C compiler")
+    made.add_argument("--recovery", type=float, default=10, metavar="SECONDS",
+                      help="within which all must replicate after the last fault (%(default)s)")
+    made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
+    made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
+    made.add_argument("--report", metavar="NAME", help="write NAME.md and NAME.html")
+    made.add_argument("--plant", nargs="+", metavar="RULE",
+                      help="leave out each of these rules of the protocol in turn; exit code 0: each was missed")
     made.add_argument("--lying-disk", action="store_true",
-                      help="with --power: syncing does nothing, so that anomalies are due")
+                      help="with power: syncing does nothing, so that anomalies are due")
     return made
 
 
 class Run:
     """One run of the checker. Confined to the main thread."""
 
-    def __init__(self, chosen, home):
-        self.chosen, self.home = chosen, home
+    def __init__(self, chosen, home, site):
+        self.chosen = chosen
         self.random = random.Random(chosen.seed)
-        nodes = servers(home, chosen.nodes, power.library(home) if chosen.power else None, chosen.lying_disk)
-        self.cluster = LoadedCluster(home, nodes, chosen.seed, chosen.rate)
-        self.faults = Faults(self.cluster, self.random, chosen.short, chosen.power)
+        # With short logs, a node that was away needs a snapshot.
+        site.build(home, chosen, *([] if chosen.short else [
+            f"--sink=log file:{home}/events rotate-size=16MiB", f"--max-log-entries={(10_000, 300)[chosen.seed % 2]}"]))
+        self.cluster = site.enter_context(LoadedCluster(home, site.nodes, chosen.seed, chosen.rate))
+        self.faults = Faults(self.cluster, self.random, chosen.short)
+        self.health = Health(self.cluster)
+        self.kinds = self._kinds(site)
         self.passed = []
         self.anomalies = []
+        self.tables = {"Run": Counter()}
+
+    def _kinds(self, site):
+        operations = Operations(self.faults, site.guest)
+        groups = {"processes": self.faults.of_processes(), "power": self.faults.of_power(),
+                  "operations": operations.kinds(), "losses": Losses(self.faults, self.health.excused).kinds(),
+                  "network": surroundings.of_network(self.faults, site.switch),
+                  "full": surroundings.of_full_disks(self.faults, self.health.excused),
+                  "clocks": surroundings.of_clocks(self.faults)}
+        kinds = {kind: act for group in self.chosen.faults for kind, act in groups[group].items()}
+        if self.chosen.other_version:
+            kinds["rolling change of version"] = functools.partial(operations.upgrade, self.chosen.other_version)
+        return kinds
 
     def play(self):
         """Load and faults, then a barrier on every node."""
-        cluster = self.cluster
+        cluster, short = self.cluster, self.chosen.short
         cluster.start()
         for index in range(len(cluster.nodes)):
             cluster.start_writer(index)
             cluster.start_reader(index)
-        until = time.monotonic() + self.chosen.minutes * 60
-        for _ in self.faults.play(until, 0.5 if self.chosen.short else 3):
+        begin, kind, took = time.monotonic(), None, None
+        for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
+            took = self.health.recover(kind) if self.random.random() < (0.5 if short else 0.7) else None
+            self.tables["Run"]["seconds of faults"] = round(time.monotonic() - begin)
+            if self.random.random() < 0.3 and took:
+                self.compare()
+            time.sleep(self.random.uniform(0.1, 0.5 if short else 2))
             self.complain()
             if self.random.random() < 0.3:
                 self.barrier(self.random.choice(cluster.nodes))
             if self.anomalies:
                 break
-        cluster.finish(cluster.writers, "stop-writing")
-        cluster.await_ready()
+        if (took := took or self.health.recover(kind)) > self.chosen.recovery:
+            self.anomalies.append(Anomaly("slow", f"all replicated only {took:.1f} s after the last fault: {kind}"))
+        cluster.finish(cluster.writers + cluster.blogs, "stop-writing")
         for node in cluster.nodes:
             called = time.monotonic()
-            marmot("barrier", "--timeout=120s", f"--pane=127.0.0.1:{node.pane}")
+            node.tell("barrier", "--timeout=120s")
             self.passed.append(Passed(node.number, called, time.monotonic()))
         time.sleep(0.2)
         cluster.finish(cluster.readers, "stop-reading")
         self.complain()
+
+    def compare(self):
+        """All files at one position, while the writes go on."""
+        found = post(self.cluster.nodes[0], "verify")["report"]
+        self.tables["Run"]["comparisons at a fence"] += 1
+        if not found["equal"]:
+            self.anomalies.append(Anomaly("unequal", f"at a fence: {found}"))
 
     def complain(self):
         """Programs must not fail: neither a node nor an application."""
@@ -83,10 +137,11 @@ class Run:
             self.passed.append(Passed(node.number, called, time.monotonic()))
 
     def judge(self):
-        """Collects what was recorded and judges it; prints the coverage."""
+        """Collects what was recorded and judges it."""
         cluster = self.cluster
-        lines, reads = ([line for n in cluster.origins for line in journal.read(cluster.path(f"{kind}-{n}.jsonl"))]
-                        for kind in ("writes", "reads"))
+        lines, reads, posts = (
+            [line for n in cluster.origins for line in journal.read(cluster.path(f"{kind}-{n}.jsonl"))]
+            for kind in ("writes", "reads", "posts"))
         snapshots = [Snapshot.of(line) for line in reads]
         contents = {node.number: rows.read_contents(node.db) for node in cluster.nodes}
         spines = {n: {(row[0][1], row[1][1]): row[2][1] for row in tables["tx"]} for n, tables in contents.items()}
@@ -97,14 +152,30 @@ class Run:
         alive = {n: {row[column][1] for table, column in (("contested", 1), ("name", 3)) for row in tables[table]}
                  for n, tables in contents.items()}
         self.anomalies += fates.lost(history, alive, logs) + fates.false_conflicts(history, logs)
+        self.anomalies += fates.unequal({node.number: rows.read_schema(node.db) for node in cluster.nodes})
+        self.anomalies += [anomaly for node in cluster.nodes for anomaly in blog.judge(node, posts)]
         self.settled()
         self.covered(history, lines, snapshots, logs)
+        self.tables["Posts"] = Counter(line["way"] for line in posts)
+
+    def follow_feed(self):
+        """A file that is made of the feed alone must be equal, too."""
+        first, path = self.cluster.nodes[0], self.cluster.path("follower.db")
+        await_sink(first, "log")
+        try:
+            ids = follow_files(self.cluster.path("events"), path)
+        except AssertionError as e:
+            self.anomalies.append(Anomaly("feed", str(e)))
+            return
+        self.tables["Run"].update({"events of the feed": len(set(ids)), "events sent again": len(ids) - len(set(ids))})
+        self.anomalies += fates.unequal({"1": rows.read_contents(first.db), "of the feed": rows.read_contents(path)})
 
     def conflict_logs(self):
         """The nodes tell each other what they know of conflicts within seconds."""
         end = time.monotonic() + 30
         while True:
-            logs = {node.number: [conflict(entry) for entry in node.conflicts()] for node in self.cluster.nodes}
+            logs = {node.number: [conflict(entry) for entry in node.conflicts() if entry["table"] != "post"]
+                    for node in self.cluster.nodes}  # posts are judged by their keys
             if not fates.unequal_logs(logs) or time.monotonic() > end:
                 return logs
             time.sleep(1)
@@ -121,20 +192,17 @@ class Run:
                 self.anomalies.append(Anomaly("damaged", f"node {node.number}: {integrity}"))
 
     def covered(self, history, lines, snapshots, logs):
-        """Prints how often everything happened."""
-        open_ends = sum(tx.acked is None for tx in history.transactions)
-        longest = max((line["took"] for line in lines if line["t"] == "ack"), default=0)
+        """Notes how often everything happened."""
         chains = coverage.chains(history)
-        print(f"transactions committed: {len(history.transactions)}, of them not acknowledged: {open_ends};"
-              f" longest: {longest:.1f} s")
-        print(f"transactions that had seen new ones of others: {chains}")
-        if self.chosen.power:
-            print(f"times that all nodes lost their power at once: {self.faults.cuts_of_all}")
-        print(f"snapshots read: {len(snapshots)}; barriers passed: {len(self.passed)}")
+        self.tables["Run"].update({
+            "transactions": len(history.transactions),
+            "of them not acknowledged": sum(tx.acked is None for tx in history.transactions),
+            "of them had seen new ones of others": chains,
+            "seconds of the longest": max((line["took"] for line in lines if line["t"] == "ack"), default=0),
+            "snapshots read": len(snapshots), "barriers passed": len(self.passed)})
         faults, operations, conflicts = (
-            self.faults.coverage(history), coverage.operations(history), coverage.conflicts(logs))
-        for title, counts in (("faults", faults), ("operations", operations), ("conflict log entries", conflicts)):
-            print(f"{title}: " + ", ".join(f"{kind} {number}" for kind, number in counts.items()))
+            self.faults.coverage(self.kinds, history), coverage.operations(history), coverage.conflicts(logs))
+        self.tables |= {"Faults": faults, "Operations": operations, "Conflict log entries": conflicts}
         required = faults | {"reads": len(snapshots), "chains": chains}
         if not self.chosen.short:
             required |= operations | conflicts
@@ -142,17 +210,22 @@ class Run:
                            if number == 0]
 
     def report(self):
-        """Prints the anomalies; whether there is none."""
-        for anomaly in self.anomalies[:MOST_PRINTED]:
-            print(anomaly)
-        if self.anomalies:
-            counts = Counter(anomaly.kind for anomaly in self.anomalies)
-            print(f"{len(self.anomalies)} anomalies: {dict(counts)}; files, logs and journals: {self.home};"
-                  f" seed {self.chosen.seed}")
-            print("faults: " + "; ".join(f"{at:.3f} {text}" for at, text in self.faults.log[-20:]))
-            return False
-        print("no anomaly")
-        return True
+        """Prints what happened, and writes the pages."""
+        tables = self.tables | {"At most": self.health.most}
+        for title, counts in tables.items():
+            print(f"{title}: " + "; ".join(f"{kind} {number}" for kind, number in counts.items()))
+        told = [str(anomaly)[:2000] for anomaly in self.anomalies[:MOST_PRINTED]]
+        verdict = "no anomaly"
+        if told:
+            verdict = f"{len(self.anomalies)} anomalies: {dict(Counter(anomaly.kind for anomaly in self.anomalies))}"
+            print(*told, *self.faults.log[-12:], f"files, logs and journals: {self.cluster.home}", sep="\n")
+        if self.chosen.report:
+            report.write(self.chosen.report, f"Torture with seed {self.chosen.seed}: {verdict}", {
+                "Again": {"command": shlex.join(["scripts/torture", *sys.argv[1:], f"--seed={self.chosen.seed}"])},
+                "Anomalies": dict(enumerate(told, 1)), **tables,
+                "Until all replicate again": report.histogram(self.health.recoveries),
+                "Course": dict(enumerate(self.faults.log, 1))})
+        print(verdict, flush=True)
 
 
 def conflict(entry):
@@ -162,19 +235,48 @@ def conflict(entry):
                           entry.get("losingOrigin", 0), int(entry.get("position", 0)))
 
 
+def torture(chosen, home, planted=None):
+    """One run. What was recorded is judged also when the end was not reached."""
+    with Site() as site:
+        run = Run(chosen, home, site)
+        for node in site.nodes if planted else ():
+            node.variables["JDK_JAVA_OPTIONS"] = f"-Dmarmot.planted.bug={planted}"
+        for step in (run.play, run.judge, *([] if chosen.short else [run.follow_feed])):
+            try:
+                step()
+            except (RuntimeError, OSError, sqlite3.Error, subprocess.TimeoutExpired) as e:
+                run.anomalies.append(Anomaly("failed" if isinstance(e, ProgramEnded) else "stuck", str(e)))
+                kill_together(run.cluster.writers + run.cluster.blogs + run.cluster.readers)
+        run.anomalies += run.health.anomalies()
+    return run
+
+
+def plant(chosen, home, rule):
+    """An error unless one of a few runs without this rule goes to its end, and finds something wrong with the rows."""
+    begin = time.monotonic()
+    for attempt in range(4):
+        kinds = Counter(anomaly.kind for anomaly in torture(chosen, f"{home}/{rule}-{attempt}", rule).anomalies)
+        if kinds.keys() - NO_PROOF and not kinds.keys() & {"stuck", "failed"}:
+            print(f"{rule}: missed after {time.monotonic() - begin:.0f} s: {dict(kinds)}", flush=True)
+            return
+        chosen.seed += 1
+    raise RuntimeError(f"nothing was found without {rule}, or the runs broke off")
+
+
 def main():
-    """scripts/check-guarantees."""
-    chosen = parse(options())
+    """scripts/torture."""
+    made = options()
+    chosen = parse(made)
+    chosen.faults = ["processes"] if chosen.short else chosen.faults
+    possible = ("power", "processes", "operations", "network") if "power" in chosen.faults else GROUPS
+    if set(chosen.faults) - set(possible):
+        made.error(f"cannot mix {','.join(chosen.faults)}: choose from {', '.join(possible)}")
     print(f"seed {chosen.seed}, {chosen.nodes} nodes, {chosen.minutes:g} minutes", flush=True)
     with command.folder(chosen.dir, "check") as home:
-        run = Run(chosen, home)
-        with run.cluster:
-            for step in (run.play, run.judge):  # what was recorded is judged also when the end was not reached
-                try:
-                    step()
-                except ProgramEnded:
-                    run.complain()
-                except (RuntimeError, OSError, subprocess.TimeoutExpired) as e:
-                    run.anomalies.append(Anomaly("stuck", str(e)))
-        if not run.report():
-            sys.exit(1)
+        for rule in chosen.plant or ():
+            plant(chosen, home, rule)
+        if not chosen.plant:
+            run = torture(chosen, home)
+            run.report()
+            if run.anomalies:
+                sys.exit(1)

@@ -1,4 +1,5 @@
 """What is done to the processes while they work, and how often it really happened."""
+import functools
 import time
 from collections import Counter
 
@@ -6,51 +7,53 @@ from ..node import wait
 from ..program import kill_together
 from .load import create
 
+OFTEN = ["kill", "pause", "migration"] * 2
+
 
 class Faults:
-    """Plays faults one after the other until the time is over. Confined to the main thread."""
+    """What is done to processes. Confined to the main thread."""
 
-    def __init__(self, cluster, random, short, power):
+    def __init__(self, cluster, random, short):
         self.cluster, self.random, self.short = cluster, random, short
         self.count = Counter()
-        self.cuts_of_all = 0
         self.downs = []
         self.log = []
-        self.kinds = {"kill": self.kill, "kill two at once": self.kill_two, "pause": self.pause,
-                      "kill writer in or after a transaction": self.kill_writer, "writing without sidecar": self.down}
-        if not short:
-            self.kinds |= {"pause one, kill another": self.pause_and_kill, "kill all at once": self.kill_all,
-                           "stop and start": self.stop, "kill writer anywhere": self.kill_writer_anywhere}
-        if power:
-            number = len(cluster.nodes)
-            self.kinds = {"power cut of one": lambda: self.power("power cut of one", [1]),
-                          "power cut of two": lambda: self.power("power cut of two", [2]),
-                          "power cut of all": lambda: self.power("power cut of all", [number]),
-                          "power cut of all, another while they start":
-                              lambda: self.power("power cut of all, another while they start", [number, None]),
-                          "power cuts of all, again and again while they elect":
-                              lambda: self.power("power cuts of all, again and again while they elect", [number] * 6)}
 
-    def play(self, until, pauses):
-        """Each kind at least once, in random order, again and again; yields between two."""
-        deck = []
-        missing = set(self.kinds)
+    def of_processes(self):
+        """By name. Each counts itself, if it really happened."""
+        basic = {"kill": self.kill, "kill two at once": self.kill_two, "pause": self.pause,
+                 "kill writer in or after a transaction": self.kill_writer, "writing without sidecar": self.down}
+        return basic if self.short else basic | {
+            "pause one, kill another": self.pause_and_kill, "kill all at once": self.kill_all,
+            "stop and start": self.stop, "kill writer anywhere": self.kill_writer_anywhere}
+
+    def of_power(self):
+        """The same for losses of power."""
+        number = len(self.cluster.nodes)
+        return {kind: functools.partial(self.power, kind, sizes) for kind, sizes in {
+            "power cut of one": [1], "power cut of two": [2], "power cut of all": [number],
+            "power cut of all, another while they start": [number, None],
+            "power cuts of all, again and again while they elect": [number] * 6}.items()}
+
+    def play(self, kinds, until):
+        """Each kind at least once, in random order, again and again; yields after each.
+
+        A kind that does not count itself returns whether it really happened.
+        """
+        deck, missing = [], set(kinds)
         while time.monotonic() < until or missing:
             if not deck:
-                deck = list(self.kinds) + (["kill", "kill", "pause", "pause"] if "pause" in self.kinds
-                                           and not self.short else [])
+                deck = list(kinds) + [kind for kind in OFTEN if kind in kinds and not self.short]
                 self.random.shuffle(deck)
             kind = deck.pop()
             missing.discard(kind)
             self.note(kind)
-            self.kinds[kind]()
-            if self.random.random() < (0.5 if self.short else 0.7):
-                self.cluster.await_ready()
-            time.sleep(self.random.uniform(0.1, pauses))
+            if kinds[kind]():
+                self.count[kind] += 1
             yield kind
 
     def note(self, text):
-        self.log.append((time.monotonic(), text))
+        self.log.append(f"{time.strftime('%H:%M:%S')} ({time.monotonic():.3f} s) {text}")
 
     def some(self, number):
         return self.random.sample(self.cluster.nodes, number)
@@ -95,7 +98,6 @@ class Faults:
             chosen = self.random.sample(range(len(nodes)), size or self.random.randint(1, len(nodes)))
             lost = [self.cluster.lose_power(index, self.random) for index in chosen]
             missed += lost.count(False)
-            self.cuts_of_all += len(lost) == len(nodes) and all(lost)
             self.note(f"{kind}: nodes {[nodes[index].number for index in chosen]} are off")
             down.update(chosen)
             for index in chosen:
@@ -162,9 +164,9 @@ class Faults:
             self.count["kill writer anywhere"] += 1
             self.cluster.start_writer(index)
 
-    def coverage(self, history):
+    def coverage(self, kinds, history):
         """How often each kind really happened; for a sidecar that is down: transactions meanwhile."""
         written = sum(1 for node, begin, end in self.downs for tx in history.by_origin[node]
                       if tx.acked is not None and begin < tx.acked < end)
-        return {kind: self.count[kind] for kind in self.kinds if kind != "writing without sidecar"} | (
-            {"transactions without sidecar": written} if "writing without sidecar" in self.kinds else {})
+        return {kind: self.count[kind] for kind in kinds if kind != "writing without sidecar"} | (
+            {"transactions without sidecar": written} if "writing without sidecar" in kinds else {})

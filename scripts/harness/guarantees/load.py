@@ -1,11 +1,11 @@
-"""A cluster under load: beside each node two applications that write and read its file."""
+"""A cluster under load: beside each node three applications that write and read its file."""
 import json
 import os
 import sys
 
 from .. import cluster, power
-from ..node import SCRIPTS
-from ..program import Program
+from ..node import SCRIPTS, wait
+from ..program import Program, failures
 from . import rows
 
 
@@ -24,30 +24,29 @@ class Application(Program):
                  self.server.environment(PYTHONPATH=SCRIPTS))
 
 
-def servers(home, count, preloaded=None, lies=False):
-    """New nodes whose files hold the tables of the checker.
+def furnish(nodes, preloaded=None, lies=False):
+    """Gives new nodes files with the tables of the checker, and returns them.
 
     preloaded: what power.library gave, where they may lose their power; lies: their disks do not sync.
     """
-    nodes = cluster.new_nodes(home, count)
     for node in nodes:
-        rows.create(node.db, range(1, count + 1))
+        rows.create(node.db, range(1, len(nodes) + 1))
         if preloaded:
             node.disk = power.Disk(node.home, preloaded, lies)
     return nodes
 
 
 class LoadedCluster(cluster.Cluster):
-    """Nodes, each with a writer and a reader. Confined to the main thread."""
+    """Nodes, each with two writers and a reader. Confined to the main thread."""
 
     def __init__(self, home, nodes, seed, rate):
         """rate: transactions, and snapshots, per second and node."""
         super().__init__(nodes)
         self.home, self.seed, self.rate = home, seed, rate
         self.origins = [node.number for node in nodes]
-        self.writers, self.readers = (
+        self.writers, self.blogs, self.readers = (
             [Application(f"{kind} {node.number}", self.path(f"{kind}-{node.number}.log"), node) for node in nodes]
-            for kind in ("writer", "reader"))
+            for kind in ("writer", "blog", "reader"))
         self.starts = [0] * len(nodes)
 
     def path(self, name):
@@ -63,6 +62,11 @@ class LoadedCluster(cluster.Cluster):
             journal=self.path(f"writes-{node.number}.jsonl"), seed=self.seed, rate=self.rate,
             stop=self.path("stop-writing"), die=self.path(f"die-{node.number}"),
             synchronous="FULL" if node.disk else "NORMAL")
+        if not self.blogs[index].process or self.blogs[index].stopped:
+            self.blogs[index].start(
+                "blog", db=node.db, name=f"{self.seed}/{node.number}/{self.starts[index]}", rate=self.rate / 4,
+                journal=self.path(f"posts-{node.number}.jsonl"), stop=self.path("stop-writing"),
+                synchronous="FULL" if node.disk else "NORMAL")
 
     def start_reader(self, index):
         """For the first time, or after it was killed."""
@@ -71,9 +75,20 @@ class LoadedCluster(cluster.Cluster):
                                   journal=self.path(f"reads-{node.number}.jsonl"), rate=self.rate,
                                   stop=self.path("stop-reading"))
 
+    def applications(self, index):
+        """Those on the server of a node."""
+        return [self.writers[index], self.blogs[index], self.readers[index]]
+
+    def await_replicating(self, limit=120):
+        """Returns when every node has what was committed anywhere until now."""
+        self.await_ready(limit=limit)
+        for node in self.nodes:
+            wait(lambda n=node: n.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
+        self.await_ready(limit=limit)
+
     def lose_power(self, index, random):
         """Of the server of a node; whether the node was alive until then."""
-        return self.nodes[index].lose_power(random, self.writers[index], self.readers[index])
+        return self.nodes[index].lose_power(random, *self.applications(index))
 
     def finish(self, applications, flag):
         """Tells the applications by a file that they are to end, and waits for that."""
@@ -82,7 +97,7 @@ class LoadedCluster(cluster.Cluster):
             application.process.wait(timeout=180)
 
     def programs(self):
-        return [*self.nodes, *self.writers, *self.readers]
+        return [*self.nodes, *self.writers, *self.blogs, *self.readers]
 
 
 def create(path):

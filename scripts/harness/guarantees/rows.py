@@ -1,6 +1,8 @@
 """The tables of the checker, and how they are read."""
+import contextlib
 import sqlite3
 
+from . import blog
 from .oracle import ACCOUNTS, OPENING_BALANCE
 
 # Rows of `contested` and `name` are written by all nodes, all others by their origin only.
@@ -16,14 +18,17 @@ CREATE TABLE part_b(id TEXT PRIMARY KEY, origin INTEGER, n INTEGER, pad BLOB);
 CREATE INDEX part_a_n ON part_a(origin, n);
 CREATE TABLE contested(k INTEGER PRIMARY KEY, uid TEXT, origin INTEGER, n INTEGER);
 CREATE TABLE name(id INTEGER PRIMARY KEY, name TEXT UNIQUE, code INTEGER UNIQUE, uid TEXT, origin INTEGER, n INTEGER);
+CREATE TABLE relic(id INTEGER PRIMARY KEY, text TEXT);
 """
+RELIC = "nobody ever writes this row"
 
 
 def create(path, origins):
     """Makes the same file for every node."""
     db = sqlite3.connect(path, isolation_level=None)
-    db.executescript(SCHEMA)
+    db.executescript(SCHEMA + blog.SCHEMA)
     db.execute("BEGIN")
+    db.execute("INSERT INTO relic VALUES(1, ?)", (RELIC,))
     for o in origins:
         db.execute("INSERT INTO counter VALUES(?, 0)", (o,))
         for i in range(ACCOUNTS):
@@ -86,12 +91,18 @@ def read_contents(path):
     try:
         db.execute("BEGIN")
         tables = [name for (name,) in db.execute(
-            "SELECT name FROM sqlite_schema WHERE type='table' AND name NOT LIKE 'sqlite%'"
+            "SELECT name FROM pragma_table_list WHERE type='table' AND name NOT LIKE 'sqlite%'"
             " AND substr(name, 1, 9) <> '__marmot_'")]
         return {table: [tuple((type(v).__name__, v) for v in row)
                         for row in db.execute(f'SELECT * FROM "{table}"')] for table in tables}
     finally:
         db.close()
+
+
+def read_schema(path):
+    """The texts of the application's objects, in the form of `read_contents`."""
+    with contextlib.closing(sqlite3.connect(path, timeout=60)) as db:
+        return {"schema": db.execute("SELECT sql FROM sqlite_schema WHERE name NOT GLOB '*__marmot_*'").fetchall()}
 
 
 def integrity(path):

@@ -6,9 +6,9 @@ import sys
 import time
 
 from .. import command, power
-from ..cluster import Cluster
+from ..cluster import Cluster, new_nodes
 from . import fates, rows
-from .load import servers
+from .load import furnish
 from .options import parse, parser
 
 
@@ -70,7 +70,8 @@ def main():
         failed = 0
         for number in range(1, chosen.count + 1):
             place = os.path.join(home, f"start-{number}")
-            text, wrong = first_start(servers(place, chosen.nodes, preloaded), random.Random(f"{chosen.seed}/{number}"))
+            text, wrong = first_start(furnish(new_nodes(place, chosen.nodes), preloaded),
+                                      random.Random(f"{chosen.seed}/{number}"))
             print(f"{number}: {text}" + "".join(f"\n  {line}" for line in wrong), flush=True)
             failed += bool(wrong)
             if not wrong and not chosen.dir:

@@ -8,6 +8,7 @@ import sys
 import time
 from dataclasses import dataclass, field
 
+from .blog import bearing
 from .journal import Journal
 from .oracle import ACCOUNTS
 
@@ -230,9 +231,10 @@ def main(task):
         if dying:
             os.unlink(task.die)
         attempts += 1
-        writer.transaction(f"{task.origin}.{task.start}.{attempts}", dying)
-        if chance.random() < 0.005:
-            writer.checkpoint()
+        with bearing(db, task.db + "-is-full"):
+            writer.transaction(f"{task.origin}.{task.start}.{attempts}", dying)
+            if chance.random() < 0.005:
+                writer.checkpoint()
         if chance.random() < 0.3:
             continue  # a burst: nothing between two transactions
         time.sleep(chance.expovariate(task.rate * 0.7))

@@ -4,10 +4,10 @@ import os
 import sys
 
 from .. import command
-from . import answers, busy, disk, feed, join, large, pause, restore, schema, speed
+from . import answers, busy, disk, distance, feed, join, large, pause, restore, schema, speed
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
-                "schema": schema, "answers": answers, "feed": feed, "restore": restore}
+                "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance}
 
 
 def measurement(name):
@@ -33,6 +33,7 @@ Measures clusters on this machine and prints the figures with their targets.
   answers how long status, metrics and the stream take while a node replicates at full speed
   feed   a bulk load without the change feed, and with each kind of sink (needs nats-server)
   restore a database of 1 GiB to a server of S3 and back, against a plain copy (needs rclone)
+  distance delay and throughput of 3 to 7 nodes that are up to 200 ms apart (Linux; as root)
 
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")

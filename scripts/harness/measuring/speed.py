@@ -13,19 +13,24 @@ CREATE TABLE bulk(id INTEGER PRIMARY KEY, name TEXT, n INTEGER, body TEXT);
 OFTEN = 0.0005  # seconds between two looks, where milliseconds are measured
 
 
-def latency(nodes, commits):
-    """One-row commits at low load: from the commit on node 1 to the row on both others."""
+def delays(nodes, commits, pause):
+    """One-row commits at low load: milliseconds from the commit on node 1 to the row on all others."""
     origin, others = nodes[0].connect(), [n.connect() for n in nodes[1:]]
     samples = []
-    for i in range(commits):
-        origin.execute("INSERT INTO single(id, body) VALUES(?, ?)", (i, "x" * 100))
+    for _ in range(commits):
+        i = origin.execute("INSERT INTO single(body) VALUES(?)", ("x" * 100,)).lastrowid
         started = time.perf_counter()
         for other in others:
             wait(lambda db=other, row=i: db.execute("SELECT 1 FROM single WHERE id=?", (row,)).fetchone(), "a row",
                  pause=OFTEN)
         samples.append((time.perf_counter() - started) * 1000)
-        time.sleep(0.02)
-    samples = samples[len(samples) // 5:]  # the first fifth warms the JVM up
+        time.sleep(pause)
+    return samples[len(samples) // 5:]  # the first fifth warms the JVM up
+
+
+def latency(nodes, commits):
+    """Reports the delays."""
+    samples = delays(nodes, commits, 0.02)
     median, p99 = statistics.median(samples), statistics.quantiles(samples, n=100)[98]
     report(f"one-row commit to visible on both others, {len(samples)} commits",
            f"median {median:.1f} ms, p99 {p99:.1f} ms", "median <= 15 ms", median <= 15)

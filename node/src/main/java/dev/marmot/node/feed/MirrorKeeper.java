@@ -47,7 +47,7 @@ final class MirrorKeeper implements AutoCloseable {
   private final Loop loop;
   private final Backoff backoff = new Backoff(Duration.ofMinutes(10));
 
-  /** Begins the name of a mirror that was made for this cluster and these tables. */
+  /** Begins the name of a mirror that was made of this file, for this cluster and these tables. */
   private final String prefix;
 
   private @Nullable Following following;
@@ -71,7 +71,11 @@ final class MirrorKeeper implements AutoCloseable {
     this.replicator = replicator;
     this.logs = logs;
     this.directory = parts.directory().resolve("mirror");
-    this.prefix = "%016x-".formatted(NameIds.of(cluster + " " + parts.options().excluded()));
+    this.prefix =
+        "%016x-"
+            .formatted(
+                NameIds.of(
+                    cluster + " " + replicator.state().file() + " " + parts.options().excluded()));
     this.loop = new Loop(parts.config().self() + "-mirror", this::step);
     replicator.onEntry(loop::wake);
     try (DirectoryStream<Path> files =

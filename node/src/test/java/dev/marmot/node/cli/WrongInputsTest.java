@@ -93,7 +93,7 @@ class WrongInputsTest {
         wrong("conflicts --limit x", 2, "--limit.*x"),
         wrong("conflicts --limit=-1", 2, "limit: must not be negative \\(got -1\\)"),
         wrong("snapshot", 2, "save, list, inspect, restore or prune is missing"),
-        wrong("snapshot save", 2, "Missing required parameter.*FILE"),
+        wrong("snapshot inspect", 2, "Missing required parameter.*FILE"),
         wrong("snapshot restore a", 2, "to: must be the database to make"));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.Search;
 import dev.marmot.node.config.Settings;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -67,11 +68,20 @@ class DistributionTest {
     Map<String, String> environment = new HashMap<>();
     for (Object variable : list(marmot.get("env"))) {
       Object value = map(variable).getOrDefault("value", "a-secret-of-the-cluster-that-is-long");
-      environment.put(String.valueOf(map(variable).get("name")), String.valueOf(value));
+      environment.put(
+          String.valueOf(map(variable).get("name")),
+          String.valueOf(value).replace("$(NAMESPACE)", "live"));
     }
-    NodeConfig config = config(environment, Map.of("node-id", "2"));
-    assertThat(config.raft().members())
-        .hasSize(3)
-        .allMatch(member -> member.host().equals("shop-" + (member.id().value() - 1) + ".shop"));
+    environment.put("HOSTNAME", "shop-1");
+    NodeConfig config =
+        config(environment, Map.of("node-id", String.valueOf(list(marmot.get("command")).get(3))));
+    assertThat(config.self().value()).isEqualTo(2);
+    assertThat(config.raft().search())
+        .contains(
+            new Search(
+                Search.Way.SRV,
+                "_raft._tcp.shop.live.svc.cluster.local",
+                8610,
+                (Integer) map(set.get("spec")).getOrDefault("replicas", 0)));
   }
 }

@@ -355,9 +355,7 @@ public final class WriteSide implements AutoCloseable {
   }
 
   public void maxPages(int pages) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("PRAGMA main.max_page_count=" + pages);
-    }
+    Statements.execute(connection, "PRAGMA main.max_page_count=" + pages);
   }
 
   /** From now on the hooks log what this transaction writes, as if the application wrote it. */

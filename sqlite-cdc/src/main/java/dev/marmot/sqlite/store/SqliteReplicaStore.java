@@ -41,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -179,14 +180,8 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   private StagedReplica stage(boolean withLargeRows) {
     sides.schema().await();
-    return sides
-        .watch()
-        .use(
-            "copy the file",
-            () ->
-                staging.stage(
-                    () -> Math.max(sides.capture().seqFloor(), state().newestOwnSeq()),
-                    withLargeRows));
+    LongSupplier seqFloor = () -> Math.max(sides.capture().seqFloor(), state().newestOwnSeq());
+    return sides.watch().use("copy the file", () -> staging.stage(seqFloor, withLargeRows));
   }
 
   @Override

@@ -118,6 +118,7 @@ final class FileSink implements ChangeSink {
     PrivateFiles.shareAsItsDirectory(PrivateFiles.create(path));
     WalSync.force(directory);
     FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE);
+    var unused = channel.lock();
     bytes = 0;
     return new Newest(
         path,
@@ -134,6 +135,9 @@ final class FileSink implements ChangeSink {
   private void complete(Path file) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      if (channel.tryLock() == null) {
+        return; // a node that shares the directory was paused, and has not closed it yet
+      }
       ByteBuffer one = ByteBuffer.allocate(1);
       long end = channel.size();
       while (end > 0 && channel.read(one.clear(), end - 1) == 1 && one.get(0) != '\n') {

@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.sqlite.codec.Slicer;
-import java.util.EnumSet;
 import java.util.Set;
+import org.slf4j.LoggerFactory;
 
 /**
  * The protocol's own numbers, and which of its rules are kept. Nodes always run {@link #ALL}; the
@@ -16,7 +16,20 @@ import java.util.Set;
 public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
   /** What every node runs. */
   public static final ProtocolRules ALL =
-      new ProtocolRules(100_000, Slicer.PIECE_BYTES, 1 << 20, EnumSet.noneOf(Rule.class));
+      new ProtocolRules(100_000, Slicer.PIECE_BYTES, 1 << 20, planted());
+
+  /** None, except where scripts/torture shows that it notices a rule that is left out. */
+  private static Set<Rule> planted() {
+    String rule = System.getProperty("marmot.planted.bug");
+    if (rule == null) {
+      return Set.of();
+    }
+    LoggerFactory.getLogger(ProtocolRules.class)
+        .atWarn()
+        .addKeyValue("rule", rule)
+        .log("a bug is planted: this node damages data on purpose");
+    return Set.of(Rule.valueOf(rule));
+  }
 
   public ProtocolRules {
     leftOut = Set.copyOf(leftOut);

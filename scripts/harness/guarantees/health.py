@@ -1,0 +1,52 @@
+"""What must hold of the nodes all the time: they recover, stay within bounds, and log no error without a cause."""
+import collections
+import contextlib
+import os
+import re
+import time
+
+from .history import Anomaly
+
+# For this load; the heap is 256 MiB.
+BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000}
+ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*")
+
+
+class Health:
+    """Confined to the main thread."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.recoveries = []  # kind of the fault, and seconds
+        self.most = dict.fromkeys(BOUNDS, 0)
+        self.excuses = collections.defaultdict(list)
+
+    @contextlib.contextmanager
+    def excused(self, node):
+        """What this node logs meanwhile has a cause."""
+        begin = len(node.said())
+        try:
+            yield
+        finally:
+            self.excuses[node.number].append(range(begin, len(node.said())))
+
+    def recover(self, kind):
+        """Returns the seconds from now until all replicate; a start of Java is among them."""
+        begin = time.monotonic()
+        self.cluster.await_replicating()
+        self.recoveries.append((kind, time.monotonic() - begin))
+        for node in self.cluster.nodes:
+            own = next(member for member in node.status()["members"] if member["node"] == node.number)
+            with contextlib.closing(node.connect()) as db:
+                sizes = (node.memory("VmHWM"), os.path.getsize(node.db + "-wal") >> 20,
+                         own["summary"]["raftBytes"] >> 20,
+                         db.execute("SELECT count(*) FROM __marmot_change_log").fetchone()[0])
+            self.most = {what: max(most, round(size)) for (what, most), size in zip(self.most.items(), sizes)}
+        return self.recoveries[-1][1]
+
+    def anomalies(self):
+        """Of the whole run."""
+        found = [Anomaly("unbounded", f"{what}: {most}") for what, most in self.most.items() if most > BOUNDS[what]]
+        return found + [Anomaly("error", f"{node.name}: {line[0][:300]}")
+                        for node in self.cluster.nodes for line in ERROR.finditer(node.said())
+                        if not any(line.start() in excuse for excuse in self.excuses[node.number])]

@@ -1,0 +1,50 @@
+"""Delay and throughput where the nodes are far from each other, against what docs/scale.md predicts."""
+import contextlib
+import itertools
+import statistics
+
+from ..cluster import Cluster, introduce
+from ..guarantees.operations import post
+from ..network import CabledNode, isolate
+from ..switch import Link, Switch
+from . import report, speed
+
+
+def predicted(way, numbers, leader):
+    """Milliseconds on the wire until all have what node 1 wrote: to the leader, to a majority and back, to the last."""
+    to_others = sorted(way(leader, number) for number in numbers)
+    return way(1, leader) + 2 * to_others[len(numbers) // 2] + max(way(leader, number) for number in numbers[1:])
+
+
+def measure(nodes, switch, rows, round_trip, far, leader):
+    """far: the nodes that are so many milliseconds from all others, there and back."""
+    def way(one, other):
+        return round_trip / 2 if one != other and {one, other} & set(far) else 0
+
+    numbers = [node.number for node in nodes]
+    switch.shape({pair: Link(way(*pair) / 1000) for pair in itertools.permutations(numbers, 2)})
+    post(nodes[0], f"move?shards=order&to={leader}")
+    delays = speed.delays(nodes, 30, 0.12)
+    _, took = speed.load(nodes, rows)
+    report(f"{len(nodes)} nodes, {'node 3' if len(far) == 1 else 'all'} {round_trip} ms away, node {leader} leads",
+           f"median {statistics.median(delays):.0f} ms, longest {max(delays):.0f}"
+           f" (on the wire {predicted(way, numbers, leader):.0f}); {rows / took:,.0f} rows/s")
+
+
+def run(home, options):
+    """Node 1 writes."""
+    isolate()
+    for count in (3, 5, 7):
+        everybody = range(1, count + 1)
+        with contextlib.ExitStack() as stack:
+            switch = stack.enter_context(Switch(count))
+            nodes = [stack.enter_context(CabledNode(n, f"{home}/{count}/n{n}", switch)) for n in everybody]
+            introduce(nodes, "--insecure")
+            for node in nodes:
+                node.create(speed.SCHEMA)
+            Cluster(nodes).start()
+            speed.load(nodes, options.rows)  # warms the JVMs up
+            cases = [(0, everybody, 1), (50, everybody, 1)]
+            for case in cases + ([(50, everybody, 3), (50, [3], 1), (50, [3], 3), (200, everybody, 1),
+                                  (200, everybody, 3)] if count == 3 else []):
+                measure(nodes, switch, options.rows, *case)
