@@ -43,7 +43,7 @@ def _forward(taps, orders):
                     heapq.heappush(late, (time.monotonic() + link.delay + random.random() * link.jitter, target, frame))
         while late and late[0][0] <= time.monotonic():
             _, target, frame = heapq.heappop(late)
-            with contextlib.suppress(OSError):  # nobody is plugged in there
+            with contextlib.suppress(OSError, KeyError):  # nobody is plugged in there
                 os.write(taps[target], frame)
 
 

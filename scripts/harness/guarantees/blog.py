@@ -22,7 +22,7 @@ WAYS = {"autocommit": [], "deferred": ["BEGIN", "SELECT max(id) FROM post"], "la
 
 @contextlib.contextmanager
 def bearing(db, full, busy=False):
-    """Undoes what fails for a good reason. full: a file that is there while the disk is full; busy: it read first."""
+    """Undoes what fails for a good reason. full: a file that is there while the disk is full; busy: deferred."""
     excused = os.path.exists(full)
     try:
         yield
@@ -39,6 +39,7 @@ def migration(db, chance):
     return chance.choice([
         f"ALTER TABLE post ADD COLUMN {new} DEFAULT 7", "DROP INDEX IF EXISTS by_uid; CREATE INDEX by_uid ON post(uid)",
         f"CREATE TABLE new__post({COLUMNS}, {new}); INSERT INTO new__post SELECT id, uid, picture, NULL FROM post;"
+        " DELETE FROM sqlite_sequence WHERE name='new__post'; UPDATE sqlite_sequence SET name='new__post';"
         f" DROP TABLE post; ALTER TABLE new__post RENAME TO post; {TRIGGERS}",
         *(f"ALTER TABLE post {what}" for old in more[:1] for what in (f"RENAME {old} TO {new}", f"DROP {old}"))])
 
@@ -63,7 +64,7 @@ def main(task):
         number += 1
         (way,) = chance.choices(list(WAYS), (40, 40, 1, 20))
         uid, picture = f"{number} by {task['name']}", chance.randbytes(1_500_000) if way == "large row" else None
-        with bearing(db, task["db"] + "-is-full", way == "deferred"):
+        with bearing(db, task["db"] + "-is-full", "BEGIN" in WAYS[way]):
             for statement in WAYS[way]:
                 db.execute(statement).fetchall()
             key = db.execute("INSERT INTO post(uid, picture) VALUES(?, ?)", (uid, picture)).lastrowid

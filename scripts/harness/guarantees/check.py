@@ -97,7 +97,8 @@ class Run:
             cluster.start_reader(index)
         begin, kind, took = time.monotonic(), None, None
         for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
-            took = self.health.recover(kind) if self.random.random() < (0.5 if short else 0.7) else None
+            waits = self.random.random() < (0.5 if short else 0.7) or self.faults.over  # else faults overlap
+            took = self.health.recover(kind, self.faults.over) if waits else None
             self.tables["Run"]["seconds of faults"] = round(time.monotonic() - begin)
             if self.random.random() < 0.3 and took:
                 self.compare()

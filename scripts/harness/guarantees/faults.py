@@ -18,6 +18,7 @@ class Faults:
         self.count = Counter()
         self.downs = []
         self.log = []
+        self.over = None  # when the present fault ended, if it has waited for the nodes after that
 
     def of_processes(self):
         """By name. Each counts itself, if it really happened."""
@@ -48,6 +49,7 @@ class Faults:
             kind = deck.pop()
             missing.discard(kind)
             self.note(kind)
+            self.over = None
             if kinds[kind]():
                 self.count[kind] += 1
             yield kind
@@ -104,6 +106,7 @@ class Faults:
                 nodes[index].start()
                 self.cluster.start_writer(index)
         self.count[kind] += missed == 0
+        self.over = time.monotonic()
         # What a node had applied and not synced comes again until it is ready.
         self.cluster.await_ready(limit=90)
         for index in down:

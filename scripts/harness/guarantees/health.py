@@ -30,9 +30,9 @@ class Health:
         finally:
             self.excuses[node.number].append(range(begin, len(node.said())))
 
-    def recover(self, kind):
-        """Returns the seconds from now until all replicate; a start of Java is among them."""
-        begin = time.monotonic()
+    def recover(self, kind, since=None):
+        """Returns the seconds from then, or now, until all replicate; a start of Java is among them."""
+        begin = since or time.monotonic()
         self.cluster.await_replicating()
         self.recoveries.append((kind, time.monotonic() - begin))
         for node in self.cluster.nodes:

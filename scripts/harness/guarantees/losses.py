@@ -58,6 +58,7 @@ class Losses:
             self.cluster.await_replicating()
         node.kill()
         yield
+        self.faults.over = time.monotonic()
         self.cluster.await_replicating()
         node.options = [option for option in node.options if option not in ("--replace", "--adopt")]
         if FILE in parts:

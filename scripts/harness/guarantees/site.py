@@ -47,7 +47,8 @@ class Site(contextlib.ExitStack):
         secret = os.urandom(24).hex()
         for node in servers:
             node.log = f"{node.home}.log"  # not on a disk that is filled or lost
-            node.variables["MARMOT_CLUSTER_SECRET"] = secret
+            # Applications go on inserting while their nodes are dead.
+            node.variables.update(MARMOT_CLUSTER_SECRET=secret, MARMOT_KEY_RESERVE="2048")
         for node in self.nodes if "full" in chosen.faults else ():
             self.enter_context(own_disk(node.home))
             self.enter_context(own_disk(node.raft))

@@ -77,6 +77,7 @@ def of_full_disks(faults, excused):
             for folder in folders:
                 os.unlink(f"{folder}/filler")
                 output("mount", "-o", "remount,size=2g", folder)
+            faults.over = time.monotonic()
             faults.cluster.await_ready()
         os.unlink(node.db + "-is-full")
         return noticed

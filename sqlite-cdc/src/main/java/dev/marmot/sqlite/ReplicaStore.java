@@ -128,6 +128,9 @@ public interface ReplicaStore extends ChangeSource, AutoCloseable {
    */
   default void reserveKeys(Runnable writing) {}
 
+  /** Has the next {@link #reserveKeys} take as many as it can, since this node is about to stop. */
+  default void widenKeys() {}
+
   /** What the operator should know: tables that are not replicated, held rows. */
   List<String> warnings();
 

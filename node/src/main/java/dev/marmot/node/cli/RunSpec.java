@@ -14,6 +14,7 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
 import dev.marmot.node.config.Retained;
 import dev.marmot.node.config.Search;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyOwner;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
@@ -194,6 +195,12 @@ final class RunSpec {
         "Larger rows stay on the node where they are written, see marmot held; default "
             + DEFAULT_MAX_ROW_BYTES
             + ". Each node needs 16 times as much heap, at least 128 MiB.");
+    keys(spec);
+    locks(spec);
+    choices(spec);
+  }
+
+  private static void keys(CommandSpec spec) {
     value(
         spec,
         "key-blocks",
@@ -202,13 +209,19 @@ final class RunSpec {
             + " time do not collide; default on. The same on all nodes.");
     value(
         spec,
+        "key-reserve",
+        "N",
+        "So many rows can be inserted into such a table after Marmot has crashed, before keys"
+            + " may collide; default "
+            + KeyOwner.LEAST_RESERVE
+            + ". With more, keys grow faster.");
+    value(
+        spec,
         "inserted-twice",
         "keep-last|keep-both",
         "What becomes of rows for which SQLite chose the same INTEGER PRIMARY KEY on two nodes:"
             + " keep-both gives the later one another key; default keep-last: it stays, the other"
             + " goes to the conflict log. The same on all nodes.");
-    locks(spec);
-    choices(spec);
   }
 
   private static void locks(CommandSpec spec) {

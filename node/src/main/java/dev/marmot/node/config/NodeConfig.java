@@ -170,6 +170,7 @@ public record NodeConfig(
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
    * @param keyBlocks whether AUTOINCREMENT keys are dealt out to the nodes
+   * @param keyReserve how many of them this node always has left
    * @param keepBoth whether both of two rows stay that were inserted under one INTEGER PRIMARY KEY
    * @param schema what becomes of schema changes; off on all nodes or on none
    * @param schemaMaxHold how long a schema change of another node may hold the write lock
@@ -183,6 +184,7 @@ public record NodeConfig(
       Duration applyWait,
       int maxRowBytes,
       boolean keyBlocks,
+      int keyReserve,
       boolean keepBoth,
       SchemaMode schema,
       Duration schemaMaxHold,

@@ -8,6 +8,7 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -233,6 +234,8 @@ public final class NodeConfigLoader {
         Duration.ofMillis(values.number("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000)),
         values.number("max-row-bytes", DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
         values.read("key-blocks", NodeConfigLoader::onOrOff).orElse(true),
+        values.number(
+            "key-reserve", KeyOwner.LEAST_RESERVE, KeyOwner.LEAST_RESERVE, KeyOwner.MOST_RESERVE),
         values.read("inserted-twice", NodeConfigLoader::keepBoth).orElse(false),
         values.read("replicate-schema", NodeConfigLoader::schemaMode).orElse(SchemaMode.ON),
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),

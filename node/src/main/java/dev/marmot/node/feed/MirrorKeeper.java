@@ -33,6 +33,8 @@ import org.slf4j.LoggerFactory;
 final class MirrorKeeper implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MirrorKeeper.class);
   private static final long ROUND_MILLIS = 1_000;
+  private static final long SPARE_BYTES = 256 << 20;
+  private static final long LEAST_SPOOL_BYTES = 16 << 20;
 
   /** What comes within this time shares a transaction. */
   private static final long GATHER_MILLIS = 20;
@@ -167,7 +169,16 @@ final class MirrorKeeper implements AutoCloseable {
       now.mirror().sync();
       replicator.chunks().keepFor(now.state());
     }
-    span = now.mirror().trim(parts.config().feed().mostBytes(), parts.config().feed().mostAge());
+    // The raft logs need this disk more: where it is nearly full, the spool only uses its pages
+    // again.
+    long room =
+        directory.toFile().getUsableSpace() < SPARE_BYTES
+            ? Math.max(LEAST_SPOOL_BYTES, span.bytes())
+            : Long.MAX_VALUE;
+    span =
+        now.mirror()
+            .trim(
+                Math.min(room, parts.config().feed().mostBytes()), parts.config().feed().mostAge());
     if (span.newest() >= goal) {
       goal = replicator.state().position();
       goalNanos = roundNanos;

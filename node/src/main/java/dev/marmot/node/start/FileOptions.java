@@ -37,6 +37,6 @@ final class FileOptions {
         config.raft().members().stream()
             .map(member -> member.id().value())
             .collect(Collectors.toSet());
-    return new KeyOwner(config.self().value(), members);
+    return new KeyOwner(config.self().value(), members, config.replication().keyReserve());
   }
 }

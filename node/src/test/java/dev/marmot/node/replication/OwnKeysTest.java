@@ -7,6 +7,8 @@ import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,5 +42,27 @@ class OwnKeysTest {
           .as("keys of other nodes")
           .isEqualTo("0");
     }
+  }
+
+  /** Found by scripts/torture: what was inserted during a restart took the keys of other nodes. */
+  @Test
+  void nodeThatIsStopped_leavesThousandsOfKeys(@TempDir Path directory) throws Exception {
+    List<Long> next = new ArrayList<>();
+    for (int node = 1; node <= 2; node++) {
+      StoreOptions options =
+          StoreOptions.defaults("n" + node).withKeysOf(new KeyOwner(node, Set.of(1, 2)));
+      try (Side side =
+          Side.open(
+              directory, node, options, "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT)")) {
+        try (Replicator replicator =
+            new Replicator(
+                node, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
+          replicator.start(new LocalLogs(replicator), () -> true);
+        }
+        side.run("INSERT INTO t DEFAULT VALUES");
+        next.add(Long.valueOf(side.query("SELECT id FROM t")));
+      }
+    }
+    assertThat(next.get(1) - next.get(0)).isGreaterThanOrEqualTo(2048);
   }
 }

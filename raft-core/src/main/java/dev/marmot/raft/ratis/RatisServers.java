@@ -101,8 +101,8 @@ final class RatisServers {
       server.start();
     } catch (CompletionException e) {
       throw new IOException(
-          "cannot open the raft logs in %s: %s; are they damaged, or made for other members?"
-              .formatted(options.directory(), e.getCause()),
+          "cannot open the raft logs in %s: %s; if they are damaged, move this node's directory aside (not the SQLite file) and start it with --join and --replace"
+              .formatted(options.directory(), deepest(e)),
           e);
     }
   }
@@ -158,5 +158,11 @@ final class RatisServers {
     ExitUtils.disableSystemExit();
     // Loading that class has replaced the handler of the whole process.
     Thread.setDefaultUncaughtExceptionHandler(handler);
+  }
+
+  /** Only there does Ratis name the file or the entry. */
+  private static Throwable deepest(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return cause == null ? failure : deepest(cause);
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The keys that SQLite chooses in the tables that there are now, where they are dealt out to the
  * nodes. Confined to the applier thread.
  */
-final class ReservedKeys {
+public final class ReservedKeys {
   private final Connection connection;
   private final SchemaTracker<TableWriter> tracker;
   private final @Nullable KeyReservation keys;
@@ -50,8 +50,15 @@ final class ReservedKeys {
     }
   }
 
+  /** The next keys that are reserved are as many as can be. */
+  public void widen() {
+    if (keys != null) {
+      keys.widen();
+    }
+  }
+
   /** Whether the application is about to choose keys that belong to other nodes. */
-  boolean areDue() {
+  public boolean areDue() {
     try {
       return keys != null && keys.due();
     } catch (SQLException e) {

@@ -194,7 +194,7 @@ public final class WriteSide implements AutoCloseable {
     return pending;
   }
 
-  ReservedKeys keys() {
+  public ReservedKeys keys() {
     return keys;
   }
 
@@ -264,11 +264,6 @@ public final class WriteSide implements AutoCloseable {
     }
     kept.begin();
     keys.observe();
-  }
-
-  /** Whether the application is about to choose keys that belong to other nodes. */
-  public boolean keysAreDue() {
-    return keys.areDue();
   }
 
   /** The log was cut on purpose, in the present transaction: it is read from its beginning. */

@@ -8,8 +8,21 @@ import java.util.Set;
  * @param node its number
  * @param founders the members that the cluster begins with: they take keys before the order log
  *     knows them
+ * @param reserve how many keys it always has left in each table: so many rows can be inserted while
+ *     Marmot does not run
  */
-public record KeyOwner(int node, Set<Integer> founders) {
+public record KeyOwner(int node, Set<Integer> founders, int reserve) {
+  /** The reserve with which keys stay smallest. */
+  public static final int LEAST_RESERVE = KeyRuns.SHORTEST / 2;
+
+  /** The largest one that there can be. */
+  public static final int MOST_RESERVE = KeyRuns.LONGEST / 2;
+
+  /** One with the least reserve. */
+  public KeyOwner(int node, Set<Integer> founders) {
+    this(node, founders, LEAST_RESERVE);
+  }
+
   public KeyOwner {
     founders = Set.copyOf(founders);
   }

@@ -27,12 +27,20 @@ public final class KeyReservation implements AutoCloseable {
   private final Connection connection;
   private final Map<String, Sequence> sequences = new HashMap<>();
   private List<String> tables = List.of();
+  private int reserve;
   private @Nullable KeyRuns runs;
   private @Nullable SequenceTable stored;
 
   public KeyReservation(Connection connection, KeyOwner owner) {
     this.connection = connection;
     this.owner = owner;
+    this.reserve = owner.reserve();
+  }
+
+  /** Nobody will move the sequences for a while: from now on they have as much room as can be. */
+  public void widen() {
+    reserve = KeyOwner.MOST_RESERVE;
+    sequences.clear();
   }
 
   /** What is known of one table's sequence: where it was left, and what this node takes of it. */
@@ -134,7 +142,8 @@ public final class KeyReservation implements AutoCloseable {
     Sequence known = sequences.get(table);
     // Nothing is looked up while the sequence stands where it was left.
     return known != null
-        && (known.checked == sequence || mine.room(sequence + 1) >= known.wanted / 2);
+        && (known.checked == sequence
+            || mine.room(sequence + 1) >= Math.max(reserve, known.wanted / 2));
   }
 
   /** Moves every sequence whose next key is not this node's own; before the commit. */
@@ -150,7 +159,7 @@ public final class KeyReservation implements AutoCloseable {
       Sequence known = sequences.computeIfAbsent(table, name -> new Sequence());
       if (!fits(mine, table, sequence)) {
         long next = all.largest(table, read) + 1;
-        long wanted = known.length();
+        long wanted = Math.max(2L * reserve, known.length());
         if (next < KeyRuns.LAST && mine.room(next) < wanted / 2) {
           long begin = mine.next(next, wanted);
           all.goOnAt(table, begin, sequence, next - 1);

@@ -73,6 +73,15 @@ public final class SqliteSnapshot implements Snapshot {
     }
   }
 
+  /** The file that a snapshot must be to come into a real store. */
+  public static SqliteSnapshot of(Snapshot snapshot) {
+    if (snapshot instanceof SqliteSnapshot file) {
+      return file;
+    }
+    throw new IllegalArgumentException(
+        "cannot read the snapshot " + snapshot + ": it is no file; open it as one");
+  }
+
   /** Any copy of a node's file, for its rows; its position means nothing. */
   public static SqliteSnapshot ofCopy(Path path) {
     try (Connection connection = ImmutableFile.connect(path)) {

@@ -186,12 +186,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public List<WriterEntry> writers(Snapshot snapshot) {
-    return file(snapshot).writers();
+    return SqliteSnapshot.of(snapshot).writers();
   }
 
   @Override
   public InstallTransaction install(Snapshot snapshot) {
-    SqliteSnapshot from = file(snapshot);
+    SqliteSnapshot from = SqliteSnapshot.of(snapshot);
     return sides
         .watch()
         .use("install the snapshot", () -> sides.install(from, staging, options, this::installed));
@@ -207,14 +207,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
   public Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
     Restoration rows = new Restoration(sides.write(), options.excluded(), this::committed);
     return sides.watch().use("restore", () -> rows.run(copy, state(), dry));
-  }
-
-  private static SqliteSnapshot file(Snapshot snapshot) {
-    if (snapshot instanceof SqliteSnapshot file) {
-      return file;
-    }
-    throw new IllegalArgumentException(
-        "cannot read the snapshot " + snapshot + ": it is no file; open it as one");
   }
 
   @Override
@@ -358,12 +350,17 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void reserveKeys(Runnable writing) {
-    if (sides.write().keysAreDue()) {
+    if (sides.write().keys().areDue()) {
       writing.run();
       try (ApplyTransaction transaction = begin()) {
         transaction.commit();
       }
     }
+  }
+
+  @Override
+  public void widenKeys() {
+    sides.write().keys().widen();
   }
 
   @Override

@@ -60,6 +60,28 @@ class AutoincrementTest {
     close(nodes);
   }
 
+  /**
+   * Found by scripts/torture: with the least reserve, a dozen inserts after a crash took the keys
+   * of others.
+   */
+  @Test
+  void withAReserve_keysStayApart_whileNoMarmotRuns() throws SQLException {
+    List<Replica> nodes = new ArrayList<>();
+    for (int node = 1; node <= 3; node++) {
+      nodes.add(
+          Replica.open(directory, node, TABLE)
+              .reserveKeys(new KeyOwner(node, Set.of(), 100), 1, 2, 3));
+    }
+    for (int round = 0; round < 7; round++) {
+      for (Replica node : nodes) {
+        node.run(NUMBERS.formatted(100) + "INSERT INTO t(v) SELECT i FROM n");
+      }
+      nodes.forEach(node -> publish(nodes, node));
+    }
+    assertThat(nodes.get(0).query("SELECT count(*) FROM t")).isEqualTo("2100");
+    close(nodes);
+  }
+
   /** Who is cut off chooses on its own for long, and its keys are still nobody else's. */
   @Test
   void cutOff_goesOnInKeysOfItsOwn() throws SQLException {
