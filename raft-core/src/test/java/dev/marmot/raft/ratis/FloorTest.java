@@ -120,6 +120,9 @@ final class FloorTest {
   void lagBehindFloor_waitsForTheNode_thenSkips() throws IOException {
     cluster.start(1, 2, 3);
     cluster.awaitSettled();
+    // What is moved by hand stays, so no proposal meets a change of leader.
+    cluster.node(1).transferLeadership(SHARD, new NodeId(1)).toCompletableFuture().join();
+    cluster.awaitLeaders();
     cluster.propose(1, SHARD, "early");
     cluster.awaitSeen(3, SHARD, "early");
     cluster.stop(3);

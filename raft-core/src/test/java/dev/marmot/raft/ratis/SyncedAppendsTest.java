@@ -20,11 +20,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLogBase;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
@@ -152,6 +155,54 @@ final class SyncedAppendsTest {
     }
   }
 
+  /**
+   * Found by scripts/torture: a follower came to have a former leader's entry where another one was
+   * committed.
+   */
+  @Test
+  void newTerm_waitsForAnAppendOfTheOldOne_thatHasPassedItsCheck() throws Exception {
+    ScheduledExecutorService timer = JobThread.open("test");
+    try (TestCluster cluster = new TestCluster(directory, 1);
+        PeerLink former = new PeerLink(cluster.options(2).identity(), cluster.member(1), timer);
+        PeerLink next = new PeerLink(cluster.options(2).identity(), cluster.member(1), timer)) {
+      cluster.start(1);
+      AppendEntriesRequestProto heartbeat = request(new RaftNames("test"));
+      assertThat(List.of(send(former, heartbeat), send(next, heartbeat))).containsOnly("SUCCESS");
+      RaftServer.Division follower =
+          cluster.ratisNode(1).copies().division(LogId.ORDER).orElseThrow();
+      AutoCloseable slowLog = ((RaftLogBase) follower.getRaftLog()).readLock();
+      try (slowLog) {
+        var unused =
+            call(
+                former,
+                heartbeat.toBuilder().addEntries(CraftedLog.data(50, 0, new byte[] {'x'})).build());
+        await()
+            .until(
+                () ->
+                    Thread.getAllStackTraces().values().stream()
+                        .flatMap(Stream::of)
+                        .anyMatch(frame -> frame.getMethodName().equals("appendImpl")));
+        var unusedToo = call(next, heartbeat.toBuilder().setLeaderTerm(51).build());
+        await()
+            .during(Duration.ofMillis(500))
+            .until(() -> follower.getInfo().getCurrentTerm() == 50);
+      }
+      await().until(() -> follower.getInfo().getCurrentTerm() == 51);
+    } finally {
+      timer.shutdownNow();
+    }
+  }
+
+  private static CompletableFuture<byte[]> call(
+      PeerLink leader, AppendEntriesRequestProto request) {
+    return leader
+        .call(
+            "raft-append",
+            UnsafeByteOperations.unsafeWrap(request.toByteArray()),
+            Duration.ofSeconds(10))
+        .thenApply(reply -> reply.toByteArray());
+  }
+
   private static AppendEntriesRequestProto request(RaftNames groups) {
     return AppendEntriesRequestProto.newBuilder()
         .setServerRequest(
@@ -169,16 +220,7 @@ final class SyncedAppendsTest {
   private static String send(PeerLink leader, AppendEntriesRequestProto request)
       throws IOException {
     try {
-      return AppendEntriesReplyProto.parseFrom(
-              leader
-                  .call(
-                      "raft-append",
-                      UnsafeByteOperations.unsafeWrap(request.toByteArray()),
-                      Duration.ofSeconds(10))
-                  .join()
-                  .toByteArray())
-          .getResult()
-          .toString();
+      return AppendEntriesReplyProto.parseFrom(call(leader, request).join()).getResult().toString();
     } catch (CompletionException e) {
       return "failed: " + Failures.reason(e);
     }

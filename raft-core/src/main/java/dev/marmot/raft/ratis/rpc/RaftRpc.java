@@ -25,6 +25,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
@@ -38,6 +39,7 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.util.IOUtils;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of one server's Raft groups, in and out. Thread-safe. */
@@ -53,6 +55,7 @@ final class RaftRpc implements RaftServerRpc {
   private final Map<RaftPeerId, Member> members = new ConcurrentHashMap<>();
   private final Map<RaftPeerId, Links> links = new ConcurrentHashMap<>();
   private final Set<FollowerAppender> appenders = ConcurrentHashMap.newKeySet();
+  private final Map<RaftGroupId, TermGate> gates = new ConcurrentHashMap<>();
   private final ScheduledThreadPoolExecutor timer;
 
   /** Answers what waits for the disk. */
@@ -96,22 +99,33 @@ final class RaftRpc implements RaftServerRpc {
   private Map<String, PeerService.Direct> handlers() {
     return Map.ofEntries(
         // Here they wait for the disk only while the term changes.
-        RaftMethod.APPEND.by(request -> port.followers().append(server, request)),
-        RaftMethod.VOTE.by(request -> work(() -> server.requestVote(request))),
-        RaftMethod.STAND.by(request -> work(() -> server.startLeaderElection(request))),
-        RaftMethod.FLOOR.by(request -> work(() -> server.installSnapshot(request))));
+        RaftMethod.APPEND.by(
+            request ->
+                gate(request.getServerRequest())
+                    .append(request, () -> port.followers().append(server, request))),
+        RaftMethod.VOTE.by(
+            request -> work(request.getServerRequest(), () -> server.requestVote(request))),
+        RaftMethod.STAND.by(
+            request -> work(request.getServerRequest(), () -> server.startLeaderElection(request))),
+        RaftMethod.FLOOR.by(
+            request -> work(request.getServerRequest(), () -> server.installSnapshot(request))));
   }
 
-  /** Something that may wait. */
-  private interface Work<T> {
-    T result() throws IOException;
+  /** Throws for a log that is not here, so that nobody can have gates made without end. */
+  private TermGate gate(RaftRpcRequestProto header) throws IOException {
+    RaftGroupId group = ProtoUtils.toRaftGroupId(header.getRaftGroupId());
+    if (!gates.containsKey(group)) {
+      var unused = server.getDivision(group);
+    }
+    return gates.computeIfAbsent(group, first -> new TermGate());
   }
 
-  private <T> CompletableFuture<T> work(Work<T> work) {
+  /** Hands over a message whose answer may wait. */
+  private <T> CompletableFuture<T> work(RaftRpcRequestProto header, TermGate.Handing<T> work) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return work.result();
+            return gate(header).alone(work);
           } catch (IOException e) {
             throw new CompletionException(e);
           }
