@@ -29,7 +29,7 @@ def _forward(taps, orders):
             links = orders.recv()
             orders.send(spoiled)
             spoiled = 0
-        for source in (place for place, tap in taps.items() if tap in ready):
+        for source in [place for place, tap in taps.items() if tap in ready]:
             try:
                 frame = os.read(taps[source], 1 << 16)
             except OSError:  # its machine is gone

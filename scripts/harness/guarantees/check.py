@@ -51,7 +51,7 @@ Beside each node two applications write and one reads; what they saw is judged i
                       help="within which all must replicate after the last fault (%(default)s)")
     made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
     made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
-    made.add_argument("--report", metavar="NAME", help="write NAME.md and NAME.html")
+    made.add_argument("--report", metavar="NAME", help="write pages of this name, in Markdown and HTML")
     made.add_argument("--plant", nargs="+", metavar="RULE",
                       help="leave out each of these rules of the protocol in turn; exit code 0: each was missed")
     made.add_argument("--lying-disk", action="store_true",

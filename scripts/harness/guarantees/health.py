@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import os
+import pathlib
 import re
 import time
 
@@ -47,6 +48,10 @@ class Health:
     def anomalies(self):
         """Of the whole run."""
         found = [Anomaly("unbounded", f"{what}: {most}") for what, most in self.most.items() if most > BOUNDS[what]]
+        for node in (node for node in self.cluster.nodes if node.alive):
+            maps = pathlib.Path(f"/proc/{node.process.pid}/maps").read_text("utf-8")
+            found += [Anomaly("unbounded", f"a kill of {node.name} would leave {name}")
+                      for name in set(re.findall(r"(?m)\S*libsqlitejdbc.so$", maps))]
         return found + [Anomaly("error", f"{node.name}: {line[0][:300]}")
                         for node in self.cluster.nodes for line in ERROR.finditer(node.said())
                         if not any(line.start() in excuse for excuse in self.excuses[node.number])]

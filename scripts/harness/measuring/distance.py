@@ -11,9 +11,11 @@ from . import report, speed
 
 
 def predicted(way, numbers, leader):
-    """Milliseconds on the wire until all have what node 1 wrote: to the leader, to a majority and back, to the last."""
-    to_others = sorted(way(leader, number) for number in numbers)
-    return way(1, leader) + 2 * to_others[len(numbers) // 2] + max(way(leader, number) for number in numbers[1:])
+    """Milliseconds on the wire until all have what node 1 wrote. A follower is told of the commit when it and a
+    majority have answered."""
+    majority = sorted(way(leader, number) for number in numbers)[len(numbers) // 2]
+    farthest = max(way(leader, number) for number in numbers[1:])
+    return way(1, leader) + 2 * max(majority, farthest) + farthest
 
 
 def measure(nodes, switch, rows, round_trip, far, leader):

@@ -33,6 +33,12 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
       throw new IllegalArgumentException(
           "must have no secret in it: set AWS_SECRET_ACCESS_KEY or " + RcloneStore.PASSWORD);
     }
+    return of(url, user, given);
+  }
+
+  /** What is given counts more than what is usual. */
+  private static RcloneRemote of(URI url, String user, Map<String, String> given) {
+    String text = url.toString();
     String port = url.getPort() < 0 ? "" : ":" + url.getPort();
     RcloneRemote usual =
         switch (url.getScheme()) {

@@ -87,19 +87,7 @@ public final class Startup {
   private Prepared prepare(InitialContent reading) throws IOException {
     Optional<NodeIdentity> stored = directory.identity();
     Optional<DescribeReply> cluster = cluster(stored);
-    boolean movable =
-        config.security().trust().asksForProof()
-            && RatisNode.name(directory.raftLogs()).isPresent();
-    NodeIdentity wanted =
-        cluster
-            .map(reply -> member(reply.getIdentity()))
-            .or(() -> config.raft().join().isPresent() ? stored : Optional.empty())
-            .orElseGet(
-                () ->
-                    stored
-                        .filter(before -> movable)
-                        .map(before -> Identities.ofMovable(config, before))
-                        .orElseGet(() -> Identities.of(config, stored)));
+    NodeIdentity wanted = wanted(stored, cluster);
     List<Member> members = members(cluster, Identities.recovered(wanted));
     boolean newcomer = stored.isEmpty() && cluster.isPresent();
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
@@ -150,6 +138,23 @@ public final class Startup {
       store.close();
       throw e;
     }
+  }
+
+  /** Who this node is to be: by the cluster's word, by its directory, or by its options. */
+  private NodeIdentity wanted(Optional<NodeIdentity> stored, Optional<DescribeReply> cluster)
+      throws IOException {
+    if (cluster.isPresent()) {
+      return member(cluster.get().getIdentity());
+    }
+    if (stored.isPresent() && config.raft().join().isPresent()) {
+      return stored.get();
+    }
+    boolean movable =
+        config.security().trust().asksForProof()
+            && RatisNode.name(directory.raftLogs()).isPresent();
+    return stored.isPresent() && movable
+        ? Identities.ofMovable(config, stored.get())
+        : Identities.of(config, stored);
   }
 
   /** What a member of that cluster is; its own options count where they may differ. */

@@ -28,7 +28,9 @@ class PageIT {
   void operator_seesTheCluster_andActs(@TempDir Path directory) throws Exception {
     try (Cluster cluster =
             new Cluster(
-                    directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);", List.of("--feed"))
+                    directory,
+                    "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);",
+                    List.of("--feed=true"))
                 .start();
         Browser page = new Browser(1280, false);
         Browser phone = new Browser(400, true)) {

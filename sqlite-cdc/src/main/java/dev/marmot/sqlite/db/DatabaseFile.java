@@ -35,6 +35,7 @@ public final class DatabaseFile {
    * @param busyTimeout how long connections wait for the application's locks
    */
   public DatabaseFile(Path path, Duration busyTimeout) {
+    NativeLibrary.load();
     this.path = path.toAbsolutePath();
     this.busyTimeout = busyTimeout;
   }
