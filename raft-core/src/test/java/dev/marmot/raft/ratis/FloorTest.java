@@ -83,10 +83,11 @@ final class FloorTest {
       assertThat(cluster.node(id).floor(SHARD)).isEqualTo(Floor.NONE);
     }
     long start = System.nanoTime();
-    raise(SHARD, 5, 70, 1);
-    awaitFloor(1, SHARD, 5);
+    long fifth = last - 7; // it begins a segment, however many elections came before
+    raise(SHARD, fifth, 70, 1);
+    awaitFloor(1, SHARD, fifth);
     System.out.printf("floor raised after %d ms%n", (System.nanoTime() - start) / 1_000_000);
-    assertThat(cluster.node(1).floor(SHARD)).isEqualTo(new Floor(5, 70));
+    assertThat(cluster.node(1).floor(SHARD)).isEqualTo(new Floor(fifth, 70));
     long first = cluster.seen(1, SHARD).get(0).position().index();
     await().until(() -> cluster.node(1).read(SHARD, first) instanceof OrderedLogs.Unavailable);
     assertThat(cluster.node(1).read(SHARD, last))
