@@ -101,7 +101,7 @@ final class Archivist {
           parts.book().merge(duty.sink().toBuilder().setPosition(cursor.position()).build());
         }
         if (cursor.position() >= goal) {
-          Thread.sleep(config.shipEvery().toMillis());
+          Thread.sleep(config.shipEvery().toMillis()); // the interval that was asked for
         }
       }
     }

@@ -117,7 +117,7 @@ final class MirrorKeeper implements AutoCloseable {
     }
     try (Donation donation = replicator.donate(Donation.Purpose.ANOTHER_NODE)) {
       while (!donation.step()) {
-        Thread.sleep(GATHER_MILLIS);
+        Thread.sleep(GATHER_MILLIS); // a donation does not tell when it can go on
       }
       // Readers of a former one may still have it open, and SQLite finds its other files by name.
       Path file = directory.resolve(prefix + UUID.randomUUID() + ".db");
@@ -158,7 +158,7 @@ final class MirrorKeeper implements AutoCloseable {
     }
     backoff.reset();
     if (position >= logs.committed(LogId.ORDER)) {
-      Thread.sleep(GATHER_MILLIS);
+      Thread.sleep(GATHER_MILLIS); // what comes meanwhile shares a transaction
     }
     return 0;
   }
