@@ -69,6 +69,12 @@ public interface ReplicaRow {
   default void displaced() {}
 
   /**
+   * The image is kept away from a pending row. That row takes its values in the columns that this
+   * very transaction has added, and is sent again.
+   */
+  default void backfill() {}
+
+  /**
    * Gives the row another rowid, which is its key, with what is pending of it: nothing is stored
    * nor pending here afterwards.
    *

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -33,11 +34,13 @@ public interface ReplicaStore extends ChangeSource, AutoCloseable {
   }
 
   /**
-   * Does schema changes to the file, in a transaction of its own, before the rows of their change
-   * set are applied: again, if need be, since it does nothing that the file has already. Belongs to
-   * the applier thread; waits while the application is changing the schema.
+   * Does schema changes to the file; those that it has already do nothing. Belongs to the applier
+   * thread; waits while the application is changing the schema.
+   *
+   * @param rows calls {@link #begin} once and commits: applications see that and the new schema at
+   *     one instant, or neither
    */
-  default void follow(OrderedSchema changes) {
+  default void follow(OrderedSchema changes, Optional<Runnable> rows) {
     throw new UnsupportedOperationException(
         "cannot change the schema: schema changes do not replicate here; set replicate-schema");
   }

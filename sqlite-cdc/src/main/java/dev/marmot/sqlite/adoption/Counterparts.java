@@ -1,10 +1,14 @@
 package dev.marmot.sqlite.adoption;
 
 import dev.marmot.sqlite.adoption.Layout.Table;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.migration.MigratedTable;
 import dev.marmot.sqlite.schema.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -47,11 +51,12 @@ final class Counterparts {
   /**
    * Whether the tables look as if a tool were in the middle of a rebuild: one is missing, or bears
    * a name that Django, Alembic, drizzle, Prisma and others give while they fill it.
-   *
-   * @param present names of all tables of the file
    */
-  static boolean unfinished(FileSchema known, Set<String> present) {
-    Set<String> folded = present.stream().map(Sql::fold).collect(Collectors.toSet());
+  static boolean unfinished(FileSchema known, Connection file) throws SQLException {
+    Set<String> folded = new HashSet<>();
+    try (Query tables = new Query(file, "SELECT name FROM main.sqlite_schema WHERE type='table'")) {
+      tables.forEach(row -> folded.add(Sql.fold(row.text(0))));
+    }
     return known.tables().values().stream().anyMatch(t -> !folded.contains(Sql.fold(t.name())))
         || folded.stream().anyMatch(name -> known.table(name).isEmpty() && isForAWhile(name));
   }

@@ -1,20 +1,20 @@
 package dev.marmot.sqlite.adoption;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.conversion.Preparation;
 import dev.marmot.sqlite.conversion.ReportingWriter;
 import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.keys.KeyReservation;
 import dev.marmot.sqlite.migration.FileSchema;
-import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.security.SecureRandom;
 import java.sql.Connection;
@@ -22,10 +22,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +42,7 @@ public final class MigrationWatch implements AutoCloseable {
 
   private final Connection connection;
 
-  /** For the applier's thread, which follows the changes of others. */
+  /** The applier's, on whose thread the changes of others are followed. */
   private final Connection following;
 
   private final Hooks hooks;
@@ -56,6 +54,7 @@ public final class MigrationWatch implements AutoCloseable {
   private final RandomGenerator random = new SecureRandom();
   private final ReportingWriter writer = new ReportingWriter(this::write);
   private volatile KnownFile known;
+  private @Nullable KnownFile uncommitted;
   private volatile boolean adopting;
   private volatile @Nullable Quiet quiet;
 
@@ -77,23 +76,31 @@ public final class MigrationWatch implements AutoCloseable {
     Statements.trustRows(connection);
     Statements.trustRows(following);
     Optional<KnownFile> before = SchemaMemory.load(connection);
-    this.known = before.isPresent() ? before.get() : first();
+    this.known = before.isPresent() ? before.get() : SchemaMemory.begin(connection, options);
     Preparation.clean(following, this::write, pace.longestLock());
     var unused = pin.renew(known.header());
     this.keeper = new PinKeeper(options.name(), pin, () -> known.header());
+    if (!options.keeps(SchemaRule.PIN_IS_RENEWED)) {
+      keeper.close();
+    }
   }
 
   /**
    * Connects to a file that has Marmot's tables.
    *
+   * @param following through which rows are applied; it stays the caller's
    * @param hooks leave it to others to find the rows that nobody logged
    * @param options with a {@link StoreOptions#schema}
    */
   public static MigrationWatch open(
-      DatabaseFile file, Hooks hooks, BookkeepingMemory memory, StoreOptions options)
+      DatabaseFile file,
+      Connection following,
+      Hooks hooks,
+      BookkeepingMemory memory,
+      StoreOptions options)
       throws SQLException {
     Connection connection = file.connect();
-    Connection following = file.connect();
+
     boolean done = false;
     try {
       MigrationWatch watch =
@@ -103,41 +110,25 @@ public final class MigrationWatch implements AutoCloseable {
     } finally {
       if (!done) {
         connection.close();
-        following.close();
       }
     }
-  }
-
-  private KnownFile first() throws SQLException {
-    return Waiting.immediately(
-        connection,
-        "read the schema for the first time",
-        () -> {
-          KnownFile found = Recognition.first(connection, options);
-          SchemaMemory.save(connection, found);
-          return found;
-        });
   }
 
   /**
    * Does ordered schema changes to the file, unless it has them. Waits while the application is
    * changing the schema itself.
+   *
+   * @return whether the rows were written with it: not if applications see no difference
    */
-  public void follow(OrderedSchema ordered) {
+  @CanIgnoreReturnValue
+  public boolean follow(OrderedSchema ordered, Optional<MigrationRows> rows) {
     OrderedSchema change = SchemaFollower.exact(ordered);
-    follow(before -> before.behind(change), change, file -> file.follow(change));
+    return follow(before -> before.behind(change), change, file -> file.follow(change), rows);
   }
 
   /** Takes over the ordered schema of a snapshot, before its rows. */
   public void follow(Connection snapshot, long position) throws SQLException {
-    KnownFile theirs =
-        SchemaMemory.load(snapshot)
-            .orElseThrow(
-                () ->
-                    new SqliteReplicationException(
-                        "cannot read the snapshot's schema: it is of a cluster in which schema"
-                            + " changes do not replicate; start all nodes with the same options",
-                        null));
+    KnownFile theirs = SchemaMemory.ofSnapshot(snapshot);
     List<SchemaHistory.Made> history = SchemaHistory.newest(snapshot, SchemaHistory.MOST);
     OrderedSchema change = new OrderedSchema(List.of(), 0, position, position);
     follow(
@@ -146,7 +137,8 @@ public final class MigrationWatch implements AutoCloseable {
         file -> {
           SchemaHistory.replace(following, history);
           return file.follow(theirs.ordered(), change);
-        });
+        },
+        Optional.empty());
   }
 
   /**
@@ -156,7 +148,11 @@ public final class MigrationWatch implements AutoCloseable {
    */
   public void complete(long position) {
     OrderedSchema nothing = new OrderedSchema(List.of(), 0, position, position);
-    follow(KnownFile::schema, nothing, file -> file.follow(known.ordered(), nothing));
+    follow(
+        KnownFile::schema,
+        nothing,
+        file -> file.follow(known.ordered(), nothing),
+        Optional.empty());
   }
 
   /**
@@ -165,15 +161,21 @@ public final class MigrationWatch implements AutoCloseable {
    * @param next what it becomes
    * @param by what the conflict log is to name
    */
-  private void follow(Function<KnownFile, FileSchema> next, OrderedSchema by, Following change) {
-    boolean done = false;
-    while (!done) {
+  @CanIgnoreReturnValue
+  private boolean follow(
+      Function<KnownFile, FileSchema> next,
+      OrderedSchema by,
+      Following change,
+      Optional<MigrationRows> rows) {
+    Followed done = Followed.NOT_YET;
+    while (done == Followed.NOT_YET) {
       awaitSettled();
       try {
+        Preparation.clean(following, writer, pace.longestLock()); // what a failure has left
         KnownFile before = known;
         Beforehand prepared =
             Beforehand.of(following, writer, options, before.schema(), next.apply(before), by);
-        done = tryToFollow(change, prepared);
+        done = tryToFollow(change, prepared, rows);
         Preparation.clean(following, writer, pace.longestLock());
       } catch (SQLException e) {
         throw SqliteReplicationException.cannot("change the schema", e);
@@ -181,6 +183,7 @@ public final class MigrationWatch implements AutoCloseable {
         writer.end();
       }
     }
+    return done == Followed.WITH_ROWS;
   }
 
   /** Makes or removes tables of Marmot's own: the schema stays the known one. */
@@ -212,24 +215,36 @@ public final class MigrationWatch implements AutoCloseable {
     KnownFile run(SchemaFollower file) throws SQLException;
   }
 
-  private synchronized boolean tryToFollow(Following change, Beforehand prepared)
-      throws SQLException {
-    Optional<KnownFile> followed =
-        Waiting.immediately(
-            following,
-            "change the schema",
-            () ->
-                Header.read(following).equals(known.header())
-                        && prepared.tables().isFor(known.schema())
-                    ? Optional.of(
-                        change.run(new SchemaFollower(following, hooks, options, known, prepared)))
-                    : Optional.empty());
-    if (followed.isEmpty()) {
-      return false;
+  private enum Followed {
+    NOT_YET,
+    ALONE,
+    WITH_ROWS
+  }
+
+  private synchronized Followed tryToFollow(
+      Following change, Beforehand prepared, Optional<MigrationRows> rows) throws SQLException {
+    Waiting.lock(following, "change the schema");
+    try {
+      if (!Header.read(following).equals(known.header())
+          || !prepared.tables().isFor(known.schema())) {
+        return Followed.NOT_YET;
+      }
+      KnownFile next = change.run(new SchemaFollower(following, hooks, options, known, prepared));
+      if (rows.isPresent()
+          && !next.header().equals(known.header())
+          && options.keeps(SchemaRule.SCHEMA_COMES_WITH_ROWS)) {
+        uncommitted = next;
+        rows.get().commit(known.schema());
+        return Followed.WITH_ROWS;
+      }
+      Statements.execute(following, "COMMIT");
+      known = next;
+      var unused = pin.renewAfterOwnWrite(known.header());
+      return Followed.ALONE;
+    } finally {
+      uncommitted = null;
+      Waiting.undo(following);
     }
-    known = followed.get();
-    var unused = pin.renewAfterOwnWrite(known.header());
-    return true;
   }
 
   /** Waits until the application is through with changing the schema. */
@@ -281,7 +296,10 @@ public final class MigrationWatch implements AutoCloseable {
 
   /** The same right after Marmot itself has committed rows, before anybody else looks. */
   public boolean settledAfterOwnWrite() throws SQLException {
-    return !adopting && look(true);
+    if (uncommitted != null) {
+      known = uncommitted;
+    }
+    return !adopting && options.keeps(SchemaRule.PIN_IS_RENEWED) && look(true);
   }
 
   private synchronized boolean look(boolean wrote) throws SQLException {
@@ -294,7 +312,8 @@ public final class MigrationWatch implements AutoCloseable {
     Quiet before = quiet;
     Quiet seen = before == null ? Quiet.begin(now, time) : before.saw(now, time);
     quiet = seen;
-    if (!seen.over(time, pace.gap(), Counterparts.unfinished(known.schema(), tableNames()))) {
+    if (options.keeps(SchemaRule.QUIET_TIME)
+        && !seen.over(time, pace.gap(), Counterparts.unfinished(known.schema(), connection))) {
       return false;
     }
     adopting = true;
@@ -313,42 +332,18 @@ public final class MigrationWatch implements AutoCloseable {
   private boolean hook() throws SQLException {
     try {
       memory.restore(connection, known.header().cookie());
-      reserveKeys(hooks.install(connection, true, memory.seqFloor()).schema());
+      DatabaseSchema schema = hooks.install(connection, true, memory.seqFloor()).schema();
+      // A table that was made anew goes on behind its largest key, which belongs to any node.
+      // Comparing its rows may take long, and the application inserts others meanwhile.
+      if (options.keysOf().isPresent()) {
+        KeyReservation.once(
+            connection, options.keysOf().get(), schema, memory.state().minEpoch().keySet());
+      }
       return true;
     } catch (SQLException e) {
       Waiting.orThrow(e, "install the hooks");
       return false;
     }
-  }
-
-  /**
-   * A table that was made anew goes on behind its largest key, which belongs to any node. Comparing
-   * its rows may take long, and the application inserts others meanwhile.
-   */
-  private void reserveKeys(DatabaseSchema schema) throws SQLException {
-    if (options.keysOf().isPresent()) {
-      try (KeyReservation keys = new KeyReservation(connection, options.keysOf().get())) {
-        var unused =
-            Waiting.immediately(
-                connection,
-                "reserve keys",
-                () -> {
-                  keys.tables(Autoincrement.tables(connection, schema));
-                  keys.members(memory.state().minEpoch().keySet());
-                  keys.reserve();
-                  return true;
-                });
-      }
-    }
-  }
-
-  private Set<String> tableNames() throws SQLException {
-    Set<String> names = new HashSet<>();
-    try (Query query =
-        new Query(connection, "SELECT name FROM main.sqlite_schema WHERE type='table'")) {
-      query.forEach(row -> names.add(row.text(0)));
-    }
-    return names;
   }
 
   /** Compares without a lock, then writes only keys; false when the schema moved on meanwhile. */
@@ -392,8 +387,7 @@ public final class MigrationWatch implements AutoCloseable {
   @Override
   public synchronized void close() throws SQLException {
     keeper.close();
-    try (connection;
-        following) {
+    try (connection) {
       pin.close();
     }
   }

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.adoption;
 import dev.marmot.sqlite.adoption.Layout.Table;
 import dev.marmot.sqlite.adoption.Recognised.Rows;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.migration.MigratedColumn;
@@ -29,7 +30,7 @@ final class Recognition implements AutoCloseable {
   private final KnownFile known;
   private final Optional<Connection> then;
   private final Connection now;
-  private final long mostRowBytes;
+  private final StoreOptions options;
   private final Optional<Layout> former;
   private final Layout present;
   private final StoredValues stored;
@@ -53,7 +54,7 @@ final class Recognition implements AutoCloseable {
     this.known = known;
     this.then = then;
     this.now = now;
-    this.mostRowBytes = options.maxRowBytes();
+    this.options = options;
     this.differing = differing;
     this.present = Layout.read(now, options.excluded());
     this.former =
@@ -146,10 +147,13 @@ final class Recognition implements AutoCloseable {
       return table;
     }
     try (TableComparison rows =
-        new TableComparison(then.get(), was.get().schema(), now, is, mostRowBytes)) {
+        new TableComparison(then.get(), was.get().schema(), now, is, options.maxRowBytes())) {
       MigratedTable table = same.identify(Optional.of(rows));
       long statements = present.header().cookie() - known.header().cookie();
-      boolean compare = rebuilt || same.mayDiffer(table, rows, was.get(), statements);
+      boolean compare =
+          rebuilt
+              || (options.keeps(SchemaRule.ALTERED_TABLES_ARE_COMPARED)
+                  && same.mayDiffer(table, rows, was.get(), statements));
       if (compare) {
         RowMapping mapping = new RowMapping(was.get(), match.known(), match.after(), table, stored);
         rows.differences(mapping, differing.of(is));

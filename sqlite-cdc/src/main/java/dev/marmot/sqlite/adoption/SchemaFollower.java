@@ -139,7 +139,8 @@ public final class SchemaFollower {
         if (options.keeps(SchemaRule.LATER_AUTHOR_SENDS_ALL)) {
           differing.addAll(SchemaMerge.changedByBoth(next, ordered));
         }
-        if (othersWrote(next.seen(), change.origin())) {
+        if (options.keeps(SchemaRule.LOOSER_AUTHOR_SENDS_ALL)
+            && othersWrote(next.seen(), change.origin())) {
           differing.addAll(UniqueRules.looser(merged.schema(), ordered));
         }
       }

@@ -1,8 +1,11 @@
 package dev.marmot.sqlite.adoption;
 
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.SchemaCodec;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.migration.SchemaChange;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -73,5 +76,28 @@ public final class SchemaMemory {
         changes.bind(1, SchemaCodec.encode(change).toByteArray()).update();
       }
     }
+  }
+
+  /** What a snapshot knows of its schema. */
+  static KnownFile ofSnapshot(Connection snapshot) throws SQLException {
+    return load(snapshot)
+        .orElseThrow(
+            () ->
+                new SqliteReplicationException(
+                    "cannot read the snapshot's schema: it is of a cluster in which schema"
+                        + " changes do not replicate; start all nodes with the same options",
+                    null));
+  }
+
+  /** Takes the schema that a file has for its first one. */
+  static KnownFile begin(Connection connection, StoreOptions options) throws SQLException {
+    return Waiting.immediately(
+        connection,
+        "read the schema for the first time",
+        () -> {
+          KnownFile found = Recognition.first(connection, options);
+          save(connection, found);
+          return found;
+        });
   }
 }

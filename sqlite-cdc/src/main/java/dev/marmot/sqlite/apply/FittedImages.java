@@ -1,7 +1,9 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.migration.ImageFit;
 import java.util.Optional;
@@ -14,18 +16,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class FittedImages {
   private final SchemaTracker<TableWriter> tracker;
+  private final boolean byIdentity;
   private @Nullable FileSchema schema;
   private PerShape<ImageFit> fits = new PerShape<>(shape -> ImageFit.UNCHANGED);
 
-  FittedImages(SchemaTracker<TableWriter> tracker) {
+  FittedImages(SchemaTracker<TableWriter> tracker, StoreOptions options) {
     this.tracker = tracker;
+    this.byIdentity = options.keeps(SchemaRule.IDENTITIES_DECIDE);
   }
 
   /** How images of this shape fit the present schema. */
   @SuppressWarnings("ReferenceEquality") // another object is read when the schema is another one
   ImageFit of(RowImage image) {
     Optional<FileSchema> now = tracker.known();
-    if (now.isEmpty()) {
+    if (now.isEmpty() || !byIdentity) {
       return ImageFit.UNCHANGED;
     }
     FileSchema present = now.get();

@@ -71,8 +71,8 @@ public final class PendingKeys implements AutoCloseable {
   }
 
   /**
-   * Forgets everything: the log will be read again from its beginning. Not in a transaction that
-   * may roll back.
+   * Forgets everything: the log will be read again from its beginning. If the transaction then
+   * rolls back, it must be called again.
    */
   public void restart() throws SQLException {
     clear.update();

@@ -55,7 +55,8 @@ final class RowWithoutTable extends SqliteRow {
 
   @Override
   public WriteResult write() {
-    return in.side().excludes(image().table()) || in.side().images().of(image()).isGone()
+    return in.side().options().excluded().match(image().table())
+            || in.side().images().of(image()).isGone()
         ? WriteResult.Stored.STORED // written when it was wanted: nobody wants it any more
         : new WriteResult.Refused("there is no such table here, or it does not replicate");
   }

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.bookkeeping.NextState;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.migration.ImageFit;
 import dev.marmot.sqlite.schema.CanonicalKey;
@@ -122,7 +123,8 @@ public final class SqliteTransaction implements ApplyTransaction {
 
   @Override
   public void keepDropped(RowImage image, int origin, long position) {
-    if (side.images().of(image).losesValues(image)) {
+    if (side.images().of(image).losesValues(image)
+        && side.options().keeps(SchemaRule.DROPPED_IMAGES_ARE_KEPT)) {
       conflict(new Conflict(image, origin, 0, position, Conflict.Reason.DROPPED));
     }
   }

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
@@ -191,9 +192,26 @@ final class TableRow extends SqliteRow {
   @Override
   public void displaced() {
     List<SqliteValue> gone = values;
-    if (gone != null) {
-      in.side().displaced().add(table.schema(), gone);
+    if (gone != null && in.side().options().keeps(SchemaRule.DISPLACED_ROWS_ARE_DELETED)) {
+      in.side().again().displaced(table.schema(), gone);
     }
+  }
+
+  @Override
+  public void backfill() {
+    in.side()
+        .backfill()
+        .flatMap(
+            backfill ->
+                Optional.ofNullable(find())
+                    .filter(StoredRow::whole)
+                    .flatMap(row -> backfill.into(table.image(row, image()), image())))
+        .ifPresent(
+            filled -> {
+              if (of(in, table, filled).write() instanceof WriteResult.Stored) {
+                in.side().again().add(table.schema(), filled.key());
+              }
+            });
   }
 
   @Override

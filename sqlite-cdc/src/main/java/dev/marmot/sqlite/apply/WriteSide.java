@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.apply;
 
-import com.sun.management.OperatingSystemMXBean;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -16,12 +16,9 @@ import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.schema.CanonicalKey;
-import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.table.TableSet;
-import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>One transaction at a time; {@link SqliteTransaction} is its face.
  */
 public final class WriteSide implements AutoCloseable {
-  /** Bytes of pages that a large transaction may keep: a share of the machine's memory. */
-  private static final long CACHE_BYTES =
-      Math.max(32L << 20, Math.min(128L << 20, memoryBytes() / 64));
 
   /** Rows of the change log that may be read while the application waits: some milliseconds. */
   private static final long MOST_ROWS_UNDER_LOCK = 5_000;
@@ -52,7 +46,7 @@ public final class WriteSide implements AutoCloseable {
   private final Query emptyNotes;
   private final Query lowerGuard;
   private final Query commit;
-  private final Query rollback;
+
   private final SchemaTracker<TableWriter> tracker;
   private final PendingKeys pending;
   private final Bookkeeping books;
@@ -64,15 +58,15 @@ public final class WriteSide implements AutoCloseable {
   private final Query forgetOwn;
   private final SetBackCheck setBack;
   private final FittedImages images;
-  private final DisplacedRows displaced;
-  private final TablePatterns excluded;
-  private final long maxRowBytes;
+  private final LoggedAgain again;
+  private final StoreOptions options;
   private final ReservedKeys keys;
   private long seqFloor;
   private long newest;
   private long lockedNanos;
   private boolean logged;
   private @Nullable RowWatcher watcher;
+  private @Nullable Backfill migration;
 
   private WriteSide(
       Connection connection,
@@ -92,17 +86,16 @@ public final class WriteSide implements AutoCloseable {
                 new TableWriter(on, table, encoding, options.maxRowBytes(), triggers),
             replicating,
             options.schema().isPresent());
-    this.images = new FittedImages(tracker);
-    this.displaced = new DisplacedRows(tracker);
+    this.images = new FittedImages(tracker, options);
+    this.again = new LoggedAgain(tracker);
     this.beginDeferred = new Query(connection, "BEGIN");
     this.beginImmediate = new Query(connection, "BEGIN IMMEDIATE");
     this.raiseGuard = new Query(connection, "INSERT INTO main.__marmot_guard VALUES(1)");
     this.emptyNotes = new Query(connection, "DELETE FROM main.__marmot_note");
     this.lowerGuard = new Query(connection, "DELETE FROM main.__marmot_guard");
     this.commit = new Query(connection, "COMMIT");
-    this.rollback = new Query(connection, "ROLLBACK");
-    this.excluded = options.excluded();
-    this.maxRowBytes = options.maxRowBytes();
+
+    this.options = options;
     this.pending = PendingKeys.open(connection);
     this.books = Bookkeeping.open(connection);
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());
@@ -120,10 +113,6 @@ public final class WriteSide implements AutoCloseable {
     this.forgetOwn = new Query(connection, "DELETE FROM main.__marmot_change_log WHERE seq>?1");
   }
 
-  private static long memoryBytes() {
-    return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-  }
-
   public static WriteSide open(
       Connection connection,
       Hooks hooks,
@@ -131,13 +120,7 @@ public final class WriteSide implements AutoCloseable {
       boolean replicating,
       StoreOptions options)
       throws SQLException {
-    Statements.trustRows(connection);
-    try (Statement pragmas = connection.createStatement()) {
-      pragmas.execute("PRAGMA synchronous=NORMAL");
-      // Large transactions into tables with indexes touch many pages: with SQLite's usual 2 MiB
-      // they would be written and read again while the write lock is held.
-      pragmas.execute("PRAGMA cache_size=-" + (CACHE_BYTES >> 10));
-    }
+    WriteSettings.set(connection);
     return new WriteSide(connection, hooks, memory, replicating, options);
   }
 
@@ -167,8 +150,8 @@ public final class WriteSide implements AutoCloseable {
     return images;
   }
 
-  DisplacedRows displaced() {
-    return displaced;
+  LoggedAgain again() {
+    return again;
   }
 
   /** The known schema; empty where schema changes do not replicate, or one is being made. */
@@ -178,16 +161,16 @@ public final class WriteSide implements AutoCloseable {
 
   /** Whether rows may be written: not while the application is changing the schema. */
   public boolean knowsSchema() {
-    return tracker.isKnown();
+    return tracker.isKnown() || !options.keeps(SchemaRule.APPLIER_WAITS);
   }
 
-  boolean excludes(String table) {
-    return excluded.match(table);
+  StoreOptions options() {
+    return options;
   }
 
   /** Stored rows with more bytes are not read. */
   public long maxRowBytes() {
-    return maxRowBytes;
+    return options.maxRowBytes();
   }
 
   public PendingKeys pending() {
@@ -238,7 +221,7 @@ public final class WriteSide implements AutoCloseable {
   public void begin(ReplicaState state, boolean reads) throws SQLException {
     long applied = state.newestOwnSeq();
     boolean later = !reads && pending.mayReadLater();
-    for (int locks = 1; true; locks++) {
+    for (int locks = 1; migration == null; locks++) {
       if (later) {
         refresh();
       } else {
@@ -250,11 +233,14 @@ public final class WriteSide implements AutoCloseable {
       if (tracker.current() && (later || locks >= MOST_LOCKS || !isLong(applied))) {
         break;
       }
-      rollback.update();
+      Waiting.undo(connection);
+    }
+    if (migration != null && !tracker.current()) {
+      throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
     logged = false;
-    displaced.begin();
+    again.begin();
     raiseGuard.update();
     emptyNotes.update();
     if (later) {
@@ -264,6 +250,29 @@ public final class WriteSide implements AutoCloseable {
     }
     kept.begin();
     keys.observe();
+  }
+
+  /** Has {@code rows} go on with the transaction that has just changed the schema, and end it. */
+  public void within(FileSchema before, Runnable rows) throws SQLException {
+    boolean done = false;
+    try {
+      lockedNanos = System.nanoTime();
+      tracker.reread();
+      pending.restart();
+      newest = newestSeq.number(0);
+      migration = new Backfill(before, tracker.known().orElseThrow());
+      rows.run();
+      done = true;
+    } finally {
+      migration = null;
+      if (!done) {
+        tracker.undone();
+      }
+    }
+  }
+
+  Optional<Backfill> backfill() {
+    return Optional.ofNullable(options.keeps(SchemaRule.BACKFILLS_SURVIVE) ? migration : null);
   }
 
   /** The log was cut on purpose, in the present transaction: it is read from its beginning. */
@@ -367,7 +376,7 @@ public final class WriteSide implements AutoCloseable {
       // The write lock is held since the beginning: whatever came since, this transaction logged.
       forgetOwn.bind(1, newest).update();
     }
-    displaced.log(connection);
+    again.log(connection);
     commit.update();
     seqFloor = Math.max(seqFloor, pending.committed());
   }
@@ -376,14 +385,9 @@ public final class WriteSide implements AutoCloseable {
   void rollback() throws SQLException {
     triggers.reset();
     pending.rolledBack();
-    try {
-      rollback.update();
-    } catch (SQLException e) {
-      // Some errors roll back by themselves (sqlite.org/lang_transaction.html §3.2); then there is
-      // no transaction, which is all that is wanted.
-      if (!String.valueOf(e.getMessage()).contains("no transaction is active")) {
-        throw e;
-      }
+    Waiting.undo(connection);
+    if (migration != null) {
+      tracker.undone();
     }
   }
 

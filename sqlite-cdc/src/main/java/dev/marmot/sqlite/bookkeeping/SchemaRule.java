@@ -22,5 +22,25 @@ public enum SchemaRule {
   UNSEEN_ROWS_ARE_KEPT,
 
   /** Of two that changed a table differently, the later one sends all its rows. */
-  LATER_AUTHOR_SENDS_ALL
+  LATER_AUTHOR_SENDS_ALL,
+  /** So does a node that takes a UNIQUE rule away while others write. */
+  LOOSER_AUTHOR_SENDS_ALL,
+  /** A migration in several transactions is adopted when it is over. */
+  QUIET_TIME,
+  /** No row is applied until then. */
+  APPLIER_WAITS,
+  /** The pin moves past the rows of others, so that they are not taken for a migration's. */
+  PIN_IS_RENEWED,
+  /** A table that still has its hooks is compared if its columns may be others. */
+  ALTERED_TABLES_ARE_COMPARED,
+  /** A schema change and the rows of its change set are one transaction. */
+  SCHEMA_COMES_WITH_ROWS,
+  /** Images find their table and columns by identities, not by names. */
+  IDENTITIES_DECIDE,
+  /** An image whose table or column is gone, if only here so far, goes to the conflict log. */
+  DROPPED_IMAGES_ARE_KEPT,
+  /** A row that gives way to a UNIQUE rule which only this file has is deleted everywhere. */
+  DISPLACED_ROWS_ARE_DELETED,
+  /** Pending rows take what a migration wrote into its new columns. */
+  BACKFILLS_SURVIVE
 }

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
   private final Optional<KnownIdentities> identities;
   private TableSet<T> tables;
   private ChangeLog changeLog;
+  private boolean undone;
 
   private SchemaTracker(
       Connection connection,
@@ -78,7 +80,9 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
   /** Whether the schema is still the one of {@link #tables}: asked inside a transaction. */
   public boolean current() throws SQLException {
     long version = schemaVersion();
-    return cookie() == version && (identities.isEmpty() || identities.get().current(version));
+    return !undone
+        && cookie() == version
+        && (identities.isEmpty() || identities.get().current(version));
   }
 
   /**
@@ -129,11 +133,27 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
   public void refresh(long seqFloor) throws SQLException {
     memory.restore(connection, schemaVersion());
     long floor = Math.max(seqFloor, memory.seqFloor());
-    Installed installed = install(connection, hooks, true, floor);
+    use(install(connection, hooks, true, floor));
+  }
+
+  /** Reads the schema that the open transaction of this connection has just made. */
+  public void reread() throws SQLException {
+    use(hooks.renew(connection, Map.of()));
+  }
+
+  /**
+   * That transaction was rolled back; the application may reach its version with another schema.
+   */
+  public void undone() {
+    undone = true;
+  }
+
+  private void use(Installed installed) throws SQLException {
     tables.close();
     changeLog.close();
     tables = tables(installed);
     changeLog = ChangeLog.open(connection);
+    undone = false;
   }
 
   private static Installed install(

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.conversion;
 
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -45,6 +46,8 @@ final class StepSize {
             });
     long took = Math.max(1, System.nanoTime() - begin);
     rows = (int) Math.max(1, Math.min(2L * rows, rows * wanted / took));
+    // The applier's connection makes none by itself.
+    Statements.execute(connection, "PRAGMA main.wal_checkpoint(PASSIVE)");
     try {
       TimeUnit.NANOSECONDS.sleep(Math.min(took, wanted));
     } catch (InterruptedException e) {

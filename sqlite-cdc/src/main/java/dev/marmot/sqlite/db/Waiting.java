@@ -2,7 +2,6 @@ package dev.marmot.sqlite.db;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 
 /** Waits for the application's locks, as long as it takes. Pure functions. */
 public final class Waiting {
@@ -11,25 +10,42 @@ public final class Waiting {
   /** Does something in a write transaction of its own; undoes it when it fails. */
   public static <T> T immediately(Connection connection, String what, Action<T> action)
       throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      while (true) {
-        try {
-          statement.execute("BEGIN IMMEDIATE");
-          break;
-        } catch (SQLException e) {
-          orThrow(e, what);
-        }
+    lock(connection, what);
+    boolean done = false;
+    try {
+      T result = action.run();
+      Statements.execute(connection, "COMMIT");
+      done = true;
+      return result;
+    } finally {
+      if (!done) {
+        undo(connection);
       }
-      boolean done = false;
+    }
+  }
+
+  /** Begins a write transaction. */
+  public static void lock(Connection connection, String what) throws SQLException {
+    while (true) {
       try {
-        T result = action.run();
-        statement.execute("COMMIT");
-        done = true;
-        return result;
-      } finally {
-        if (!done) {
-          statement.execute("ROLLBACK");
-        }
+        Statements.execute(connection, "BEGIN IMMEDIATE");
+        return;
+      } catch (SQLException e) {
+        orThrow(e, what);
+      }
+    }
+  }
+
+  /**
+   * Rolls back the transaction, if there is one: some errors do that by themselves
+   * (sqlite.org/lang_transaction.html, section 3.2).
+   */
+  public static void undo(Connection connection) throws SQLException {
+    try {
+      Statements.execute(connection, "ROLLBACK");
+    } catch (SQLException e) {
+      if (!String.valueOf(e.getMessage()).contains("no transaction is active")) {
+        throw e;
       }
     }
   }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Brings a snapshot to a later position with the pieces of the feed. The file is of no use after a
@@ -56,7 +57,8 @@ public final class Replay implements AutoCloseable {
                   piece.getSchemaList(),
                   piece.getOrigin(),
                   piece.getPosition(),
-                  piece.getPosition()));
+                  piece.getPosition()),
+              Optional.empty());
     }
     try (ApplyTransaction tx = copy.store().begin()) {
       for (RowChange change : RowChange.of(piece)) {

@@ -1,5 +1,8 @@
 package dev.marmot.sqlite.keys;
 
+import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.schema.Autoincrement;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -35,6 +38,24 @@ public final class KeyReservation implements AutoCloseable {
     this.connection = connection;
     this.owner = owner;
     this.reserve = owner.reserve();
+  }
+
+  /** Reserves keys in all tables, in a transaction of its own. */
+  public static void once(
+      Connection connection, KeyOwner owner, DatabaseSchema schema, Collection<Integer> members)
+      throws SQLException {
+    try (KeyReservation keys = new KeyReservation(connection, owner)) {
+      var unused =
+          Waiting.immediately(
+              connection,
+              "reserve keys",
+              () -> {
+                keys.tables(Autoincrement.tables(connection, schema));
+                keys.members(members);
+                keys.reserve();
+                return true;
+              });
+    }
   }
 
   /** Nobody will move the sequences for a while: from now on they have as much room as can be. */

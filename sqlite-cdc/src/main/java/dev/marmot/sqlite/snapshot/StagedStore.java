@@ -70,7 +70,7 @@ public final class StagedStore implements ReplicaStore {
   }
 
   @Override
-  public void follow(OrderedSchema changes) {
+  public void follow(OrderedSchema changes, Optional<Runnable> rows) {
     try {
       var unused =
           Waiting.immediately(
@@ -80,6 +80,7 @@ public final class StagedStore implements ReplicaStore {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("change the schema of the copy", e);
     }
+    rows.ifPresent(Runnable::run); // nobody looks at a copy in between
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.adoption.MigrationWatch;
+import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.migration.FileSchema;
 import dev.marmot.sqlite.migration.SchemaChange;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -15,7 +16,7 @@ import java.util.Optional;
  *
  * @param watch empty where they do not
  */
-record SchemaSide(Optional<MigrationWatch> watch) implements AutoCloseable {
+record SchemaSide(WriteSide write, Optional<MigrationWatch> watch) implements AutoCloseable {
   /** Looks at the file; false while its application is changing the schema. */
   boolean settled() throws SQLException {
     return watch.isEmpty() || watch.get().settled();
@@ -33,8 +34,12 @@ record SchemaSide(Optional<MigrationWatch> watch) implements AutoCloseable {
     }
   }
 
-  void follow(OrderedSchema changes) {
-    watch.orElseThrow().follow(changes);
+  void follow(OrderedSchema changes, Optional<Runnable> rows) {
+    if (!watch
+        .orElseThrow()
+        .follow(changes, rows.map(run -> before -> write.within(before, run)))) {
+      rows.ifPresent(Runnable::run);
+    }
   }
 
   /** The rows of a snapshot come into tables as its node had them. */

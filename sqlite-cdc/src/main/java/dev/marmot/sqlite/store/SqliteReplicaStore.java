@@ -149,8 +149,8 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public void follow(OrderedSchema changes) {
-    sides.watch().run("change the schema", () -> sides.schema().follow(changes));
+  public void follow(OrderedSchema changes, Optional<Runnable> rows) {
+    sides.watch().run("change the schema", () -> sides.schema().follow(changes, rows));
   }
 
   private void committed(ReplicaState now) {

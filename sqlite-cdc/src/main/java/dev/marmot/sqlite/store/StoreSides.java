@@ -58,8 +58,9 @@ record StoreSides(
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
       SchemaSide schema =
           new SchemaSide(
+              writing,
               options.schema().isPresent()
-                  ? Optional.of(MigrationWatch.open(file, hooks, memory, options))
+                  ? Optional.of(MigrationWatch.open(file, write, hooks, memory, options))
                   : Optional.empty());
       CaptureSide capture = CaptureSide.open(opened.get(1), hooks, memory, options);
       FileWatch watch = FileWatch.open(file.path(), memory);

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,7 @@ class FollowedChangesTest {
   private OrderedSchema follow(SchemaChange change) {
     OrderedSchema ordered =
         new OrderedSchema(List.of(SchemaCodec.encode(change)), 2, -1, ++position);
-    file.watch.follow(ordered);
+    file.watch.follow(ordered, Optional.empty());
     return ordered;
   }
 
@@ -59,7 +60,7 @@ class FollowedChangesTest {
   @Test
   void history_hasEachChangeOnce() throws SQLException {
     OrderedSchema first = follow(other.change("CREATE TABLE u(x)"));
-    file.watch.follow(first); // as after a crash
+    file.watch.follow(first, Optional.empty()); // as after a crash
     follow(other.change("ALTER TABLE t ADD COLUMN c"));
     assertThat(history()).containsExactly("create table u(x)", "alter table t: add c");
     assertThat(SchemaHistory.newest(file.application, 1))

@@ -40,6 +40,7 @@ final class WatchedFile implements AutoCloseable {
   MigrationWatch watch;
 
   private final DatabaseFile file;
+  private final Connection following;
   private Instant now = Instant.EPOCH;
   private long sent;
   private int changes;
@@ -51,6 +52,7 @@ final class WatchedFile implements AutoCloseable {
     run("PRAGMA synchronous=OFF");
     run(schema);
     file = new DatabaseFile(path, Duration.ofSeconds(5));
+    following = file.connect();
     Bookkeeping.create(application, new Random(1));
     var unused = hooks().install(application, false, 0);
     watch = open();
@@ -63,7 +65,7 @@ final class WatchedFile implements AutoCloseable {
             .withSchema(new SchemaPace(GAP))
             .withKeysOf(new KeyOwner(2, Set.of()));
     return MigrationWatch.open(
-        file, hooks(), BookkeepingMemory.load(application, options.clock()), options);
+        file, following, hooks(), BookkeepingMemory.load(application, options.clock()), options);
   }
 
   private static Hooks hooks() {
@@ -152,6 +154,7 @@ final class WatchedFile implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     watch.close();
+    following.close();
     application.close();
   }
 }

@@ -110,15 +110,22 @@ public final class Applier {
     if (!schema.isEmpty() && !observer.mayFollow(schema)) {
       return retried;
     }
-    observer.writing(); // not in between: tools take tables without their rows for half a migration
-    // In transactions of their own, before the rows that were written under it: repeated after a
-    // crash in between, they do nothing.
-    for (OrderedSchema change : schema) {
-      store.follow(change);
-      echoes.schemaChanged(change.position());
+    observer.writing();
+    if (schema.isEmpty()) {
+      write(plan.entries(), window());
+    } else {
+      migrate(schema, plan);
     }
-    write(plan.entries());
     return true;
+  }
+
+  /** An origin gives each change set with schema changes an entry of its own. */
+  private void migrate(List<OrderedSchema> schema, Plan plan) {
+    int last = schema.size() - 1;
+    schema.subList(0, last).forEach(change -> store.follow(change, Optional.empty()));
+    echoes.schemaChanged(plan.last().index());
+    WriterWindow writers = window(); // it may have to be read, and not under the write lock
+    store.follow(schema.get(last), Optional.of(() -> write(plan.entries(), writers)));
   }
 
   /**
@@ -147,7 +154,7 @@ public final class Applier {
       return false;
     }
     observer.writing();
-    write(List.of());
+    write(List.of(), window());
     return true;
   }
 
@@ -162,10 +169,10 @@ public final class Applier {
   /**
    * @param behind entries behind all that wait
    */
-  private void write(List<Plan.Entry> behind) {
+  private void write(List<Plan.Entry> behind, WriterWindow writers) {
     Batch batch;
     try {
-      batch = transact(echoes.next(), behind);
+      batch = transact(echoes.next(), behind, writers);
     } catch (RuntimeException e) {
       window = null; // the transaction is rolled back: start again from what is stored
       throw e;
@@ -258,13 +265,12 @@ public final class Applier {
     return new RowRules(tx, window(), self, store.state().file(), rules);
   }
 
-  private Batch transact(List<Plan.Entry> waited, List<Plan.Entry> behind) {
-    WriterWindow writers = window();
+  private Batch transact(List<Plan.Entry> waited, List<Plan.Entry> behind, WriterWindow writers) {
     Batch batch;
     boolean keepsAside = store.outlook().keepsAside();
     try (ApplyTransaction tx =
         behind.isEmpty() && !keepsAside ? store.beginEchoes() : store.begin()) {
-      batch = new Batch(tx, rowRules(tx), writers);
+      batch = new Batch(tx, new RowRules(tx, writers, self, store.state().file(), rules), writers);
       batch.echoes(waited, keepsAside);
       behind.forEach(batch::apply);
       batch.finish();

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.OrderState;
@@ -17,6 +18,7 @@ import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.LogRow;
@@ -125,14 +127,14 @@ public final class Planner {
   }
 
   /**
-   * Whether it has a fence or changes the schema, which is done before the transaction of the rows.
-   * Whether that is accepted does not matter: it may depend on what the entry says before it.
+   * Whether it has a fence or changes the schema, which is done before any row. Whether that is
+   * accepted does not matter: it may depend on what the entry says before it.
    */
   private static boolean standsAlone(OrderLogEntry entry) {
     return entry.getItemsList().stream()
         .filter(OrderItem::hasRecord)
         .map(OrderItem::getRecord)
-        .anyMatch(record -> record.hasFence() || record.getSchemaCount() > 0);
+        .anyMatch(EntryBuilder::standsAlone);
   }
 
   /** Empty when something is missing that comes later, or with a snapshot. */
@@ -167,8 +169,8 @@ public final class Planner {
       if (verdict != Verdict.ACCEPTED) {
         continue;
       }
-      Optional<List<RowImage>> rows = rows(index, id, record);
-      if (rows.isEmpty()) {
+      Optional<Load> load = load(index, id, record);
+      if (load.isEmpty()) {
         return Optional.empty();
       }
       order.accept(id, record.getMaxSeq(), record.getFile());
@@ -179,8 +181,8 @@ public final class Planner {
               new LogRow(record.getNewestSeq(), record.getMark()),
               record.getFile(),
               record.getBase(),
-              rows.get(),
-              record.getSchemaList(),
+              load.get().rows(),
+              load.get().schema(),
               record.getCapturedMillis());
       actions.add(
           record.hasFence()
@@ -190,36 +192,43 @@ public final class Planner {
     return Optional.of(actions);
   }
 
+  private record Load(List<SchemaPart> schema, List<RowImage> rows) {}
+
   /** Rows that nobody can decode, since everybody has the same bytes, are none. */
-  private Optional<List<RowImage>> rows(long index, ChangeSetId id, Record record) {
+  private Optional<Load> load(long index, ChangeSetId id, Record record) {
     try {
-      return rows(id, record);
+      return load(id, record);
     } catch (CodecException e) {
       if (!rules.keep(Rule.PASS_OVER_UNREADABLE)) {
         throw e;
       }
       chunks.unreadable().met(LogId.ORDER, index);
-      return Optional.of(List.of());
+      return Optional.of(new Load(record.getSchemaList(), List.of()));
     }
   }
 
-  private Optional<List<RowImage>> rows(ChangeSetId id, Record record) {
+  private Optional<Load> load(ChangeSetId id, Record record) {
     if (record.getChunks() == 0) {
       return Optional.of(
-          record.getInlineRows().isEmpty()
-              ? List.of()
-              : decode(record.getInlineRows().toByteArray()));
+          new Load(
+              record.getSchemaList(),
+              record.getInlineRows().isEmpty()
+                  ? List.of()
+                  : decode(record.getInlineRows().toByteArray())));
     }
     return chunks.read(logs, id, record.getChunks()).map(pieces -> decode(id, record, pieces));
   }
 
-  private List<RowImage> decode(ChangeSetId id, Record record, List<Chunk> pieces) {
+  private Load decode(ChangeSetId id, Record record, List<Chunk> pieces) {
     if (rules.keep(Rule.ALL_CHUNKS)) {
       checkChecksum(id, record, pieces);
     }
+    int first = record.getSchemaChunks();
+    List<SchemaPart> schema =
+        first == 0 ? record.getSchemaList() : EntryParser.schema(pieces.subList(0, first));
     List<RowImage> rows = new ArrayList<>();
     ByteString frame = ByteString.EMPTY;
-    for (int i = 0; i < pieces.size(); i++) {
+    for (int i = first; i < pieces.size(); i++) {
       Chunk piece = pieces.set(i, Chunk.getDefaultInstance()); // nobody needs it twice
       frame = frame.concat(piece.getRows());
       if (!piece.getContinues()) {
@@ -231,7 +240,7 @@ public final class Planner {
     if (!frame.isEmpty() && rules.keep(Rule.ALL_CHUNKS)) {
       throw new CodecException("cannot decode change set " + id + ": its last frame has no end");
     }
-    return rows;
+    return new Load(schema, rows);
   }
 
   /** Many small frames may stand for as much as a large one. */

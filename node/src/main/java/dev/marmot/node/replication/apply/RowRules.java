@@ -234,6 +234,7 @@ public final class RowRules {
     boolean tombstone = row.image().tombstone();
     if (step.pending() && !step.own()) {
       row.skip();
+      row.backfill();
     }
     boolean displaces = !tombstone && (!step.pending() || rules.keep(Rule.SKIPPED_DISPLACES));
     boolean blocked = displaces && displace(changes, step, position);

@@ -3,6 +3,7 @@ package dev.marmot.node.replication.order;
 import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.proto.v1.Record;
 import java.util.List;
 
 /** Builds entries of the order log. */
@@ -22,7 +23,10 @@ public final class EntryBuilder {
 
   public static ByteString order(List<OrderItem> items) {
     return OrderLogEntry.newBuilder()
-        .setFormat(EntryParser.CURRENT)
+        .setFormat(
+            items.stream().anyMatch(item -> item.getRecord().getSchemaChunks() > 0)
+                ? EntryParser.NEWEST
+                : EntryParser.CURRENT)
         .addAllItems(items)
         .build()
         .toByteString();
@@ -34,5 +38,10 @@ public final class EntryBuilder {
         && rows <= MOST_ROWS
         && rawBytes <= MOST_RAW_BYTES
         && items.stream().mapToInt(OrderItem::getSerializedSize).sum() < MOST_BYTES;
+  }
+
+  /** Whether it needs an entry of its own: it is a fence, or changes the schema before any row. */
+  public static boolean standsAlone(Record record) {
+    return record.hasFence() || record.getSchemaCount() > 0 || record.getSchemaChunks() > 0;
   }
 }

@@ -6,8 +6,11 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.proto.v1.Record;
+import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.codec.CreateText;
 import java.util.List;
 import java.util.Optional;
@@ -20,8 +23,11 @@ import java.util.Optional;
  * applies it, so who does not must stop.
  */
 public final class EntryParser {
-  /** What this version writes, and the newest that it reads. */
+  /** What this version writes wherever it is enough. */
   public static final int CURRENT = 1;
+
+  /** The newest that it reads: a record may have its schema changes in chunks. */
+  public static final int NEWEST = 2;
 
   /** Far more chunks than the largest change set has. */
   private static final int MOST_CHUNKS = 1 << 20;
@@ -57,6 +63,26 @@ public final class EntryParser {
     }
   }
 
+  /**
+   * The schema changes that the first chunks of a change set hold.
+   *
+   * @throws CodecException when they hold none
+   */
+  public static List<SchemaPart> schema(List<Chunk> chunks) {
+    String none = "cannot decode a schema change: its chunks hold none; find out who sent it";
+    try {
+      List<SchemaPart> parts =
+          Record.parseFrom(ByteString.copyFrom(chunks.stream().map(Chunk::getRows).toList()))
+              .getSchemaList();
+      if (!parts.stream().allMatch(CreateText::onlyCreates)) {
+        throw new CodecException(none);
+      }
+      return parts;
+    } catch (InvalidProtocolBufferException e) {
+      throw new CodecException(none, e);
+    }
+  }
+
   private static boolean possible(OrderItem item) {
     if (item.hasEpoch()) {
       return item.getEpoch().getOrigin() > 0;
@@ -64,6 +90,7 @@ public final class EntryParser {
     int chunks = item.getRecord().getChunks();
     return chunks >= 0
         && chunks <= MOST_CHUNKS
+        && Integer.compareUnsigned(item.getRecord().getSchemaChunks(), chunks) <= 0
         && item.getRecord().getSchemaList().stream().allMatch(CreateText::onlyCreates);
   }
 
@@ -73,10 +100,10 @@ public final class EntryParser {
   }
 
   private static void check(LogId log, long index, long format) {
-    if (format > CURRENT) {
+    if (format > NEWEST) {
       throw new ProtocolViolation(
           "cannot read entry %d of the raft log of %s: it has format %d, this version reads up to %d; upgrade this node"
-              .formatted(index, log, format, CURRENT));
+              .formatted(index, log, format, NEWEST));
     }
   }
 

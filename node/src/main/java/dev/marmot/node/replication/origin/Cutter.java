@@ -40,6 +40,11 @@ public final class Cutter {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
     List<Piece> pieces = new ArrayList<>();
+    Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
+    if (schema.getSerializedSize() > rules.chunkBytes()) {
+      addPieces(pieces, schema.toByteString(), 1);
+    }
+    int schemaChunks = pieces.size();
     for (List<RowImage> rows : Slicer.slice(captured.rows(), rules.pieceBytes())) {
       addPieces(pieces, rows);
     }
@@ -54,7 +59,8 @@ public final class Cutter {
             .setFile(captured.file())
             .setBase(captured.base())
             .setSchemaVersion(captured.schemaVersion())
-            .addAllSchema(captured.schema())
+            .addAllSchema(schemaChunks == 0 ? captured.schema() : List.of())
+            .setSchemaChunks(schemaChunks)
             .setCapturedMillis(captured.atMillis());
     if (inline) {
       record.setInlineRows(pieces.get(0).bytes());
@@ -75,6 +81,10 @@ public final class Cutter {
   private void addPieces(List<Piece> pieces, List<RowImage> rows) {
     ByteString frame = UnsafeByteOperations.unsafeWrap(ChangeSetCodec.encodeUnbounded(rows));
     int shard = 1 + (int) Long.remainderUnsigned(rows.get(0).keyHash(), shards.getAsInt());
+    addPieces(pieces, frame, shard);
+  }
+
+  private void addPieces(List<Piece> pieces, ByteString frame, int shard) {
     for (int from = 0; from < frame.size(); from += rules.chunkBytes()) {
       int to = Math.min(frame.size(), from + rules.chunkBytes());
       pieces.add(new Piece(frame.substring(from, to), to < frame.size(), shard));

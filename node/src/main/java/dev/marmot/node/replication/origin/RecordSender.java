@@ -39,8 +39,7 @@ final class RecordSender {
       if (f.recordAttempt().isCommitted()) {
         continue; // ordered, not applied here yet
       }
-      // A schema change is made before the transaction of its entry.
-      boolean alone = f.record().hasFence() || f.record().getSchemaCount() > 0;
+      boolean alone = EntryBuilder.standsAlone(f.record());
       boolean complete = f.chunksCommitted() || !rules.keep(Rule.CHUNKS_BEFORE_RECORD);
       if (!complete
           || !f.recordAttempt().isDue(now)

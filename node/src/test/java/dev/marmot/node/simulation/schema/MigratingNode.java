@@ -1,5 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.apply.Applier;
@@ -141,13 +143,27 @@ final class MigratingNode implements AutoCloseable {
     guarded(() -> life().origin().step(now));
   }
 
+  /** Looks for changes once, without waiting for the end of a migration. */
+  void look() {
+    var unused =
+        life()
+            .store()
+            .capture(life().store().state().newestOwnSeq(), new CaptureLimits(MAX_ROWS, 1 << 20));
+  }
+
   void deliver(int most) {
     Life now = life();
     now.copy().deliver(most, new ChunkListener(now.chunks()));
   }
 
-  void apply() {
+  /** Wherever it is killed, the file has no schema change without the rest of its entry. */
+  void apply() throws SQLException {
+    List<String> schema = application.schema();
+    List<String> position = application.position();
     guarded(() -> life().applier().step());
+    if (application.position().equals(position)) {
+      assertThat(application.schema()).as("schema at position " + position).isEqualTo(schema);
+    }
   }
 
   void settle() {

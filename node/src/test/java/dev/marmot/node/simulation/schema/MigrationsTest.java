@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -43,6 +47,21 @@ final class MigrationsTest {
     run(seed);
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void everyRule_hasAScheduleThatNeedsIt(SchemaRule rule) throws Exception {
+    List<String> schedule =
+        Files.readAllLines(Path.of("src/test/resources/schema-rules.txt")).stream()
+            .dropWhile(line -> !line.equals(rule.name()))
+            .skip(1)
+            .takeWhile(line -> !line.isEmpty())
+            .toList();
+    new MigrationsTrial(1).play(Files.createDirectory(directory.resolve("with")), schedule);
+    Path place = Files.createDirectory(directory.resolve("without"));
+    assertThatThrownBy(() -> new MigrationsTrial(1, rule).play(place, schedule))
+        .isInstanceOf(AssertionError.class);
+  }
+
   /** When schedules change, these seeds have to be searched again. */
   @ParameterizedTest
   @CsvSource({
@@ -60,6 +79,24 @@ final class MigrationsTest {
     Path place = Files.createDirectory(directory.resolve("without"));
     assertThatThrownBy(() -> new MigrationsTrial(seed, rule).run(place))
         .isInstanceOf(AssertionError.class);
+  }
+
+  @Test
+  void migrationThatIsLargerThanAnEntry_arrives() throws Exception {
+    String remark = "x".repeat(800_000);
+    String tables =
+        Stream.of("q", "r", "s")
+            .map(
+                name ->
+                    "CREATE TABLE %s(id INTEGER PRIMARY KEY /* %s */); ".formatted(name, remark))
+            .collect(Collectors.joining());
+    new MigrationsTrial(1)
+        .play(
+            directory,
+            List.of(
+                "1 runs " + tables + "INSERT INTO s VALUES(7)",
+                "rest",
+                "2 reads SELECT id FROM s => 7"));
   }
 
   private MigrationsTrial run(long seed) throws Exception {

@@ -36,6 +36,7 @@ final class MigrationsTrial {
   private final boolean faults;
   private final Set<SchemaRule> leftOut;
   private int installs;
+  private long now;
 
   MigrationsTrial(long seed, SchemaRule... leftOut) {
     this.leftOut = Set.of(leftOut);
@@ -59,6 +60,66 @@ final class MigrationsTrial {
    * @param place an empty directory
    */
   void run(Path place) throws Exception {
+    run(
+        place,
+        () -> {
+          for (int i = 0; i < STEPS; i++) {
+            now += random.nextInt(200);
+            MigratingNode node = nodes.get(random.nextInt(nodes.size()));
+            step(node);
+            note(node);
+          }
+        });
+  }
+
+  /** Runs a schedule that is written down; schema-rules.txt tells its words. */
+  void play(Path place, List<String> lines) throws Exception {
+    run(
+        place,
+        () -> {
+          rest();
+          for (String line : lines) {
+            play(line);
+          }
+        });
+  }
+
+  private void play(String line) throws Exception {
+    if (line.equals("rest")) {
+      rest();
+      return;
+    }
+    String[] words = line.split(" ", 3);
+    MigratingNode node = nodes.get(Integer.parseInt(words[0]) - 1);
+    switch (words[1]) {
+      case "runs" -> node.application.run(List.of(words[2].split("; ", -1)));
+      case "looks" -> node.look();
+      case "sends" -> {
+        for (int i = 0; i < 20; i++) {
+          now += 10;
+          node.send(now);
+          logs.commitAll(random);
+        }
+      }
+      case "applies" -> {
+        node.deliver(Integer.MAX_VALUE);
+        node.apply();
+      }
+      case "stops" -> node.kill();
+      case "dies" -> node.killAt(Integer.parseInt(words[2]));
+      case "reads" -> {
+        String[] sides = words[2].split(" => ", -1);
+        assertThat(String.join(" ", node.application.query(sides[0]))).as(line).isEqualTo(sides[1]);
+      }
+      default -> throw new IllegalArgumentException(line);
+    }
+  }
+
+  private interface Course {
+    void run() throws Exception;
+  }
+
+  private void run(Path place, Course course) throws Exception {
     InstantSource clock = new QuickClock();
     try {
       for (int id = 1; id <= 3; id++) {
@@ -71,14 +132,8 @@ final class MigrationsTrial {
         nodes.add(new MigratingNode(id, file, logs, clock, pace, application));
       }
       nodes.forEach(MigratingNode::start);
-      long now = 0;
-      for (int i = 0; i < STEPS; i++) {
-        now += random.nextInt(200);
-        MigratingNode node = nodes.get(random.nextInt(nodes.size()));
-        step(node, now);
-        note(node);
-      }
-      rest(now);
+      course.run();
+      rest();
       check();
       new FeedCheck(place, logs).check(nodes.get(0).application.content(), random);
     } finally {
@@ -96,7 +151,7 @@ final class MigrationsTrial {
     }
   }
 
-  private void step(MigratingNode node, long now) throws Exception {
+  private void step(MigratingNode node) throws Exception {
     int what = random.nextInt(30);
     if (what < 3) {
       node.application.write();
@@ -140,14 +195,14 @@ final class MigrationsTrial {
   }
 
   /** No more faults and writes: within a bound everything is everywhere. */
-  private void rest(long from) throws Exception {
+  private void rest() throws Exception {
     for (MigratingNode node : nodes) {
       while (node.application.isMigrating()) {
         node.application.migrate();
       }
     }
     trace.add("calm");
-    long now = from;
+
     for (int round = 0; round < CALM_ROUNDS; round++) {
       now += 1_000;
       for (MigratingNode node : nodes) {

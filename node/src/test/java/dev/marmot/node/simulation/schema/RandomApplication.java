@@ -99,7 +99,7 @@ final class RandomApplication implements AutoCloseable {
   }
 
   /** Runs statements in one transaction; all or none. */
-  private void run(List<String> transaction) throws SQLException {
+  void run(List<String> transaction) throws SQLException {
     trace.accept("n" + node + ": " + String.join("; ", transaction));
     Set<Long> before = visible();
     execute("BEGIN IMMEDIATE");
@@ -291,13 +291,19 @@ final class RandomApplication implements AutoCloseable {
     }
   }
 
+  List<String> schema() throws SQLException {
+    return query(
+        "SELECT sql FROM sqlite_schema WHERE sql NOT NULL AND name NOT GLOB '*__marmot_*'"
+            + " AND name NOT GLOB 'sqlite_*' ORDER BY type,name");
+  }
+
+  List<String> position() throws SQLException {
+    return query("SELECT position FROM __marmot_state");
+  }
+
   /** What the application declared, then all its rows. */
   List<String> content() throws SQLException {
-    List<String> content =
-        new ArrayList<>(
-            query(
-                "SELECT sql FROM sqlite_schema WHERE sql NOT NULL AND name NOT GLOB '*__marmot_*'"
-                    + " AND name NOT GLOB 'sqlite_*' ORDER BY type,name"));
+    List<String> content = schema();
     for (String table : tables()) {
       String values =
           query("SELECT name FROM pragma_table_info('" + table + "')").stream()

@@ -1,5 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
@@ -94,6 +96,7 @@ final class SharedLogs {
 
     @Override
     public CompletionStage<LogPosition> propose(LogId log, ByteString entry) {
+      assertThat(entry.size()).as("bytes of an entry, which Raft bounds").isLessThan(2_000_000);
       CompletableFuture<LogPosition> answer = new CompletableFuture<>();
       proposals.add(new Proposal(this, log, entry, answer));
       return answer;

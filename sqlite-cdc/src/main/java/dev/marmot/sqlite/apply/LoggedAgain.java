@@ -11,17 +11,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rows that gave way to another in the present transaction, while others may let both stay: the
- * UNIQUE index that forbids it is not ordered yet. They are deleted there, too. Confined to the
- * applier thread.
+ * Rows that the present transaction changes in this file only, so that they must be sent. Confined
+ * to the applier thread.
  */
-final class DisplacedRows {
+final class LoggedAgain {
   private final SchemaTracker<?> tracker;
   private final List<Row> rows = new ArrayList<>();
 
   private record Row(TableSchema table, List<SqliteValue> key) {}
 
-  DisplacedRows(SchemaTracker<?> tracker) {
+  LoggedAgain(SchemaTracker<?> tracker) {
     this.tracker = tracker;
   }
 
@@ -30,12 +29,17 @@ final class DisplacedRows {
   }
 
   void add(TableSchema table, List<SqliteValue> key) {
+    rows.add(new Row(table, key));
+  }
+
+  /** It gave way to another; others let both stay if the UNIQUE index is not ordered yet. */
+  void displaced(TableSchema table, List<SqliteValue> key) {
     if (tracker.strictAlone(table)) {
-      rows.add(new Row(table, key));
+      add(table, key);
     }
   }
 
-  /** Logs their keys as if the application had deleted them. */
+  /** Logs their keys as if the application had written them. */
   void log(Connection connection) throws SQLException {
     for (Row row : rows) {
       try (CastQuery insert = ChangeLog.insertion(connection, row.table().id(), row.key().size())) {
