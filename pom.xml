@@ -28,9 +28,10 @@
     <errorprone.version>2.42.0</errorprone.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <grpc.version>1.83.1</grpc.version>
-    <guava.version>33.6.0-android</guava.version>
+    <guava.version>33.6.0-jre</guava.version>
     <hash4j.version>0.26.0</hash4j.version>
     <jagged.version>1.0.0</jagged.version>
+    <jmh.version>1.37</jmh.version>
     <jnats.version>2.26.4</jnats.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
@@ -197,7 +198,7 @@
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-metrics-default</artifactId>
+        <artifactId>ratis-metrics-api</artifactId>
         <version>${ratis.version}</version>
       </dependency>
       <dependency>

@@ -158,6 +158,12 @@
       <artifactId>axe-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.openjdk.jmh</groupId>
+      <artifactId>jmh-generator-annprocess</artifactId>
+      <version>${jmh.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -252,6 +258,13 @@
             <phase>package</phase>
             <configuration>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <relocations>
+                <!-- Ratis uses the same Guava and protobuf as everybody else: fewer classes to ship, load and compile. -->
+                <relocation>
+                  <pattern>org.apache.ratis.thirdparty.com.google</pattern>
+                  <shadedPattern>com.google</shadedPattern>
+                </relocation>
+              </relocations>
               <filters>
                 <filter>
                   <artifact>org.apache.ratis:ratis-common</artifact>
@@ -263,25 +276,23 @@
                 <filter>
                   <artifact>org.apache.ratis:ratis-thirdparty-misc</artifact>
                   <excludes>
-                    <!-- Raft has our transport. -->
+                    <!-- Raft has our transport, and no metrics of its own. -->
+                    <exclude>org/apache/ratis/thirdparty/com/codahale/**</exclude>
                     <exclude>org/apache/ratis/thirdparty/io/grpc/**</exclude>
                     <exclude>org/apache/ratis/thirdparty/io/netty/**</exclude>
                     <exclude>META-INF/native/**</exclude>
-                    <!-- Nobody uses these parts of libraries. -->
-                    <exclude>org/apache/ratis/thirdparty/com/google/common/eventbus/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/com/google/common/graph/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/com/google/common/reflect/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/com/google/gson/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/com/google/protobuf/util/**</exclude>
+                    <!-- Its copies of Guava and protobuf: see the relocations. -->
+                    <exclude>org/apache/ratis/thirdparty/com/google/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
                   <artifact>com.google.guava:guava</artifact>
                   <excludes>
-                    <exclude>com/google/common/cache/**</exclude>
                     <exclude>com/google/common/eventbus/**</exclude>
                     <exclude>com/google/common/graph/**</exclude>
                     <exclude>com/google/common/reflect/**</exclude>
+                    <exclude>com/google/common/net/InternetDomainName*</exclude>
+                    <exclude>com/google/thirdparty/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -332,6 +343,15 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <!-- Only metrics are pushed. -->
+                  <artifact>io.micrometer:micrometer-registry-otlp</artifact>
+                  <excludes>
+                    <exclude>**/exporter/**/logs/**</exclude>
+                    <exclude>**/exporter/**/trace*/**</exclude>
+                    <exclude>**/proto/**/profiles/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
                   <!-- Metrics are asked for as text. -->
                   <artifact>io.prometheus:prometheus-metrics-exposition-formats</artifact>
                   <excludes>
@@ -375,6 +395,9 @@
                     <exclude>META-INF/*.RSA</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/maven/**</exclude>
+                    <exclude>META-INF/native-image/**</exclude>
+                    <exclude>META-INF/proguard/**</exclude>
+                    <exclude>**/package-info.class</exclude>
                     <exclude>META-INF/resources/webjars/**</exclude>
                     <exclude>META-INF/versions/**/module-info.class</exclude>
                     <exclude>module-info.class</exclude>

@@ -12,7 +12,7 @@ from .. import command
 from ..feeding.progress import await_sink
 from ..feeding.sinks import follow_files
 from ..program import ProgramEnded, failures, kill_together
-from . import blog, coverage, fates, journal, judge, report, rows, surroundings
+from . import blog, coverage, elle, fates, journal, judge, report, rows, surroundings
 from .faults import Faults
 from .health import Health
 from .history import Anomaly, Passed, Snapshot, committed
@@ -51,7 +51,8 @@ Beside each node two applications write and one reads; what they saw is judged i
                       help="within which all must replicate after the last fault (%(default)s)")
     made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
     made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
-    made.add_argument("--report", metavar="NAME", help="write pages of this name, in Markdown and HTML")
+    made.add_argument("--report", metavar="NAME",
+                      help="write pages of this name, in Markdown and HTML, and the history for Elle")
     made.add_argument("--plant", nargs="+", metavar="RULE",
                       help="leave out each of these rules of the protocol in turn; exit code 0: each was missed")
     made.add_argument("--lying-disk", action="store_true",
@@ -148,6 +149,8 @@ class Run:
         spines = {n: {(row[0][1], row[1][1]): row[2][1] for row in tables["tx"]} for n, tables in contents.items()}
         history, wrong = committed(cluster.origins, lines, spines)
         self.anomalies += wrong + judge.all_of(history, snapshots, self.passed) + fates.unequal(contents)
+        if self.chosen.report:
+            elle.write(self.chosen.report + ".edn", history, lines + reads)
         logs = self.conflict_logs()
         self.anomalies += fates.unequal_logs(logs)
         alive = {n: {row[column][1] for table, column in (("contested", 1), ("name", 3)) for row in tables[table]}

@@ -8,7 +8,7 @@ import shutil
 import time
 
 from ..feeding.progress import await_sink
-from ..node import wait
+from ..node import marmot, wait
 from ..program import kill_together
 from ..tools import output
 from . import rows
@@ -20,6 +20,12 @@ FILE, RAFT = "app.db*", "raft/node-*"
 def remove(node, *parts):
     """Takes them from its server."""
     output("sh", "-c", f"rm -rf {' '.join(parts)}", cwd=node.home)
+
+
+def spoil(path):
+    """Changes the bytes of one row."""
+    file = pathlib.Path(path)
+    file.write_bytes(file.read_bytes().replace(rows.RELIC.encode(), rows.RELIC.upper().encode()))
 
 
 class Losses:
@@ -35,7 +41,8 @@ class Losses:
         kinds = {f"{name} is {fate}": functools.partial(act, parts=parts) for name, parts in what.items()
                  for fate, act in (("lost", self.lose), ("set back", self.set_back))}
         kinds |= {"a raft log is damaged": self.damage_log, "a row is damaged in a file": self.damage_row,
-                  "a mirror is damaged": self.damage_mirror}
+                  "a mirror is damaged": self.damage_mirror, "a fetched snapshot is damaged": self.damage_snapshot,
+                  "a backup is damaged": self.damage_backup}
         return {name: functools.partial(self._befall, act) for name, act in kinds.items()}
 
     def _befall(self, act):
@@ -115,8 +122,7 @@ class Losses:
         """SQLite has no checksums, so only a comparison finds it."""
         with self._down(node, [FILE]):
             node.create("PRAGMA wal_checkpoint(TRUNCATE)")
-            file = pathlib.Path(node.db)
-            file.write_bytes(file.read_bytes().replace(rows.RELIC.encode(), rows.RELIC.upper().encode()))
+            spoil(node.db)
             node.start()
             self.cluster.await_replicating()
             if post(node, "verify")["report"]["equal"]:
@@ -124,6 +130,28 @@ class Losses:
             node.stop()
             node.options.append("--adopt")
             node.start()
+
+    def damage_snapshot(self, node):
+        """Its file is lost, and a fetch that was broken off has left wrong bytes, with which the next one goes on."""
+        with self._down(node, [FILE]):
+            node.create("PRAGMA wal_checkpoint(TRUNCATE)")
+            (directory,) = pathlib.Path(node.home).glob(RAFT)
+            os.makedirs(directory / "snapshots", exist_ok=True)
+            spoil(shutil.copy(node.db, directory / "snapshots/incoming.db"))
+            remove(node, FILE)
+            node.start()
+
+    def damage_backup(self, node):
+        """It must not pass for sound, although SQLite finds nothing wrong."""
+        path = self.cluster.path("damaged.db")
+        post(node, f"snapshot/save?file={path}&replace=true")
+        spoil(path)
+        try:
+            marmot("snapshot", "inspect", path)
+        except RuntimeError as refusal:
+            self.faults.note(str(refusal).strip())
+            return
+        raise RuntimeError(f"the damage in {path} is not found")
 
     def damage_mirror(self, node):
         """The node makes another by itself."""

@@ -6,7 +6,7 @@ import sys
 import time
 from dataclasses import dataclass
 
-from . import rows
+from . import elle, rows
 from .journal import Journal
 
 
@@ -34,8 +34,9 @@ def main(task):
         position = rows.read_position(db)
         parts = rows.read_parts(db, task.origins, number % 20 == 0 or stopping)
         values = rows.read_values(db)
+        lists = elle.read(db, {origin: part["v"] for origin, part in parts.items()})
         db.execute("COMMIT")
-        out.add(t="snapshot", node=task.node, begin=begin, pos=position, parts=parts, values=values)
+        out.add(t="snapshot", node=task.node, begin=begin, pos=position, parts=parts, values=values, lists=lists)
         number += 1
         time.sleep(1 / task.rate)
 

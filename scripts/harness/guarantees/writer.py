@@ -8,6 +8,7 @@ import sys
 import time
 from dataclasses import dataclass, field
 
+from . import elle
 from .blog import bearing
 from .journal import Journal
 from .oracle import ACCOUNTS
@@ -63,6 +64,7 @@ class Writer:
         self.tx = Draft(self.one("SELECT ifnull(max(n), 0) + 1 FROM tx WHERE origin=?", self.origin), uid)
         seen = {str(o): n for o, n in self.db.execute("SELECT origin, max(n) FROM tx WHERE origin<>? GROUP BY origin",
                                                       (self.origin,))}
+        lists = elle.read(self.db, {int(o): n for o, n in seen.items()} | {self.origin: self.tx.n - 1})
         self.db.execute("UPDATE counter SET x = x + 1 WHERE origin=?", (self.origin,))
         functions, weights = zip(*self.actions)
         for act in self.random.choices(functions, weights, k=self.random.randint(1, 3)):
@@ -72,7 +74,7 @@ class Writer:
             self.die("in a transaction")
         text = ",".join(f"{o}:{n}" for o, n in seen.items())
         self.db.execute("INSERT INTO tx VALUES(?, ?, ?, ?)", (self.origin, self.tx.n, uid, text))
-        self.journal.add(t="tx", o=self.origin, seen=seen, **vars(self.tx))
+        self.journal.add(t="tx", o=self.origin, seen=seen, begin=asked, lists=lists, **vars(self.tx))
         self.db.execute("COMMIT")
         if die:
             self.die("before the acknowledgement")

@@ -1,4 +1,4 @@
-"""Delay and throughput where the nodes are far from each other, against what docs/scale.md predicts."""
+"""Delay and throughput where the nodes are far from each other, against what the simulation predicts."""
 import contextlib
 import itertools
 import statistics
@@ -7,15 +7,8 @@ from ..cluster import Cluster, introduce
 from ..guarantees.operations import post
 from ..network import CabledNode, isolate
 from ..switch import Link, Switch
-from . import report, speed
-
-
-def predicted(way, numbers, leader):
-    """Milliseconds on the wire until all have what node 1 wrote. A follower is told of the commit when it and a
-    majority have answered."""
-    majority = sorted(way(leader, number) for number in numbers)[len(numbers) // 2]
-    farthest = max(way(leader, number) for number in numbers[1:])
-    return way(1, leader) + 2 * max(majority, farthest) + farthest
+from ..tools import installed
+from . import report, scale, speed
 
 
 def measure(nodes, switch, rows, round_trip, far, leader):
@@ -28,13 +21,16 @@ def measure(nodes, switch, rows, round_trip, far, leader):
     post(nodes[0], f"move?shards=order&to={leader}")
     delays = speed.delays(nodes, 30, 0.12)
     _, took = speed.load(nodes, rows)
+    case = {"nodes": len(nodes), "round_trip": round_trip, "far": list(far), "leader": leader, "shared": True}
     report(f"{len(nodes)} nodes, {'node 3' if len(far) == 1 else 'all'} {round_trip} ms away, node {leader} leads",
            f"median {statistics.median(delays):.0f} ms, longest {max(delays):.0f}"
-           f" (on the wire {predicted(way, numbers, leader):.0f}); {rows / took:,.0f} rows/s")
+           f" (simulated {scale.simulated(**case, **scale.RARE)[0]:.0f}); {rows / took:,.0f} rows/s"
+           f" (simulated {scale.simulated(**case, **scale.LOAD)[1]:,.0f})")
 
 
 def run(home, options):
     """Node 1 writes."""
+    installed(scale.SIMPY)  # while there is a network
     isolate()
     for count in (3, 5, 7):
         everybody = range(1, count + 1)

@@ -4,10 +4,11 @@ import os
 import sys
 
 from .. import command
-from . import answers, busy, disk, distance, feed, join, large, pause, restore, schema, speed
+from . import answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, speed, sweeps, tables
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
-                "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance}
+                "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
+                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale}
 
 
 def measurement(name):
@@ -34,6 +35,10 @@ Measures clusters on this machine and prints the figures with their targets.
   feed   a bulk load without the change feed, and with each kind of sink (needs nats-server)
   restore a database of 1 GiB to a server of S3 and back, against a plain copy (needs rclone)
   distance delay and throughput of 3 to 7 nodes that are up to 200 ms apart (Linux; as root)
+  scale  the same for up to 25 nodes, by a simulation with time
+  tables a database with very many tables
+  sweeps loads by nodes, shards, bytes of a row, tables and size of the database, with a picture
+  pure   the steps of a row without SQLite and Raft, by JMH (needs Maven)
 
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")
@@ -47,6 +52,8 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--rounds", type=int, default=1, help="pause: how often each leader falls silent (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
+    made.add_argument("--tables", type=int, default=1000, help="tables: how many (%(default)s)")
+    made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)
     options.what = options.what or [speed]
     return options

@@ -3,7 +3,6 @@ package dev.marmot.node.bench;
 import dev.marmot.node.local.AtEnd;
 import dev.marmot.node.local.LocalCluster;
 import dev.marmot.node.local.LocalFolder;
-import dev.marmot.sqlite.sample.LoadTable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -35,7 +34,7 @@ public final class Bench {
 
   private List<Measurement> measure(Rig rig) throws IOException, InterruptedException {
     for (int node = 1; node <= options.nodes(); node++) {
-      LoadTable.create(rig.folder().createNode(node));
+      rig.create(rig.folder().createNode(node));
     }
     progress.println("starting " + options.nodes() + " nodes in " + rig.folder().directory());
     double started =
@@ -44,9 +43,13 @@ public final class Bench {
                 .toNanos()
             / 1e6;
     List<Measurement> found = new ArrayList<>();
+    int done = 0;
     for (Scenario scenario : Scenario.values()) {
       if (options.scenarios().contains(scenario)) {
-        progress.println("measuring: " + scenario);
+        progress.printf(
+            "[%s%s] measuring: %s%n",
+            "#".repeat(done), ".".repeat(options.scenarios().size() - done), scenario);
+        done++;
         found.addAll(measure(rig, scenario, started));
       }
     }

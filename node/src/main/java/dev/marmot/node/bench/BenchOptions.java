@@ -12,6 +12,8 @@ import java.util.Set;
  * @param rowBytes of text in each row
  * @param seconds that each measurement of the delay lasts
  * @param rows in each load
+ * @param tables over which they are spread
+ * @param databaseRows that the files have before
  * @param tls whether the nodes speak TLS to each other
  * @param program how to start a {@code marmot} process, without its arguments
  */
@@ -23,6 +25,8 @@ public record BenchOptions(
     int rowBytes,
     int seconds,
     int rows,
+    int tables,
+    int databaseRows,
     boolean tls,
     List<String> program) {
   public BenchOptions {

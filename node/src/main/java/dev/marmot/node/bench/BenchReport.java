@@ -12,6 +12,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
+import java.util.stream.DoubleStream;
 
 /**
  * What one run found. Immutable.
@@ -37,8 +38,33 @@ public record BenchReport(JsonObject setting, List<Measurement> measurements) {
             .put("nodes", options.nodes())
             .put("shards", options.shards())
             .put("rowBytes", options.rowBytes())
-            .put("rows", options.rows()),
+            .put("rows", options.rows())
+            .put("tables", options.tables())
+            .put("databaseRows", options.databaseRows()),
         measurements);
+  }
+
+  /** The middle one of each figure, and of each bound, in runs that measured the same. */
+  public static BenchReport median(List<BenchReport> runs) {
+    List<Measurement> middle = new ArrayList<>();
+    for (Measurement first : runs.get(0).measurements) {
+      List<Measurement> all =
+          runs.stream().map(run -> run.measurements.get(middle.size())).toList();
+      middle.add(
+          new Measurement(
+              first.what(),
+              middle(all.stream().mapToDouble(Measurement::value)).orElseThrow(),
+              first.unit(),
+              middle(all.stream().flatMapToDouble(one -> one.bound().stream()))));
+    }
+    return new BenchReport(runs.get(0).setting.copy().put("runs", runs.size()), middle);
+  }
+
+  private static OptionalDouble middle(DoubleStream values) {
+    double[] sorted = values.sorted().toArray();
+    return sorted.length == 0
+        ? OptionalDouble.empty()
+        : OptionalDouble.of((sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2);
   }
 
   /** Several, as a list. */

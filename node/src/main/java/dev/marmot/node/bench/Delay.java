@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /**
  * Commits of one row at a steady rate, and when the last of the other nodes shows each. Stateless.
@@ -37,6 +38,7 @@ final class Delay {
       processor = Processes.meanNanos(rig) - processor;
       found.addAll(figures("delay at " + rate + " commits/s", delays, round));
       if (rate == USUAL_RATE) {
+        found.addAll(histogram(delays));
         found.addAll(way(rig, delays, origin, other));
         found.add(
             Measurement.of(
@@ -93,6 +95,19 @@ final class Delay {
       }
       return (int) ((next - first) / FULL_SECONDS);
     }
+  }
+
+  private static List<Measurement> histogram(long[] delays) {
+    return Stream.of(2, 4, 8, 16, 32)
+        .map(
+            millis ->
+                Measurement.of(
+                    "  within " + millis + " ms",
+                    100.0
+                        * Arrays.stream(delays).filter(delay -> delay <= millis * NANOS).count()
+                        / delays.length,
+                    Unit.PERCENT))
+        .toList();
   }
 
   private static Measurement millis(String what, long nanos, double round) {

@@ -20,6 +20,7 @@ final class Loads {
   /** Transactions in a load of small ones: it would take minutes otherwise. */
   private static final int MOST_TRANSACTIONS = 5000;
 
+  private static final int MOST_UNSYNCED = 30_000;
   private static final int HOOK_TURNS = 5;
 
   private Loads() {}
@@ -35,7 +36,38 @@ final class Loads {
               Unit.ROWS_A_SECOND,
               perSecond(rows, plain(rig, size, rows))));
     }
+    found.add(unsynced(rig));
     return found;
+  }
+
+  /** Single commits that do not wait for the disk; without Marmot, into one file. */
+  private static Measurement unsynced(Rig rig) throws IOException {
+    Path plain = rig.folder().directory().resolve("unsynced.db");
+    rig.create(plain);
+    double without = unsynced(rig, List.of(plain));
+    Files.delete(plain);
+    List<Path> files =
+        rig.cluster().nodes().stream().map(node -> rig.folder().database(node.id())).toList();
+    return Measurement.of(
+        "single commits with synchronous=NORMAL",
+        unsynced(rig, files),
+        Unit.ROWS_A_SECOND,
+        without);
+  }
+
+  private static double unsynced(Rig rig, List<Path> files) {
+    int rows = Math.min(rig.options().rows(), MOST_UNSYNCED);
+    try (LoadTable origin = rig.open(files.get(0))) {
+      origin.stopSyncing();
+      long begin = System.nanoTime();
+      long last = write(origin, 1, 1, rows);
+      for (Path file : files) {
+        try (LoadTable table = rig.open(file)) {
+          var unused = Rig.await(table, 1, last);
+        }
+      }
+      return perSecond(rows, System.nanoTime() - begin);
+    }
   }
 
   static List<Measurement> writers(Rig rig) throws IOException {
@@ -54,8 +86,8 @@ final class Loads {
   static List<Measurement> hooks(Rig rig) throws IOException {
     Path plain = rig.folder().directory().resolve("plain.db");
     Path hooked = rig.folder().directory().resolve("hooked.db");
-    LoadTable.create(plain);
-    LoadTable.create(hooked);
+    rig.create(plain);
+    rig.create(hooked);
     SqliteReplicaStore.open(hooked, StoreOptions.defaults("bench")).close();
     int rows = rig.options().rows();
     long without = Long.MAX_VALUE;
@@ -139,7 +171,7 @@ final class Loads {
     List<Path> files = new ArrayList<>();
     for (int i = 1; i <= rig.options().nodes(); i++) {
       Path file = rig.folder().directory().resolve("plain" + i + ".db");
-      LoadTable.create(file);
+      rig.create(file);
       files.add(file);
     }
     long begin = System.nanoTime();

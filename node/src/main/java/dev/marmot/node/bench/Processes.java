@@ -3,12 +3,15 @@ package dev.marmot.node.bench;
 import dev.marmot.node.local.LocalNode;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** What the processes of the nodes take. Stateless. */
@@ -42,6 +45,7 @@ final class Processes {
     List<LocalNode> nodes = rig.cluster().nodes();
     Thread.sleep(SETTLED.toMillis()); // what follows a start is no rest
     double before = meanNanos(rig);
+    Map<Path, Double> woken = wakeUps(nodes.get(0));
     Thread.sleep(WATCHED.toMillis()); // the time over which rest is measured
     double taken = meanNanos(rig) - before;
     List<Measurement> found = new ArrayList<>();
@@ -55,6 +59,11 @@ final class Processes {
       double resident = number(status.get(), "VmRSS") / KIB;
       found.add(Measurement.of("idle: resident memory", resident, Unit.MEBIBYTES));
       found.add(Measurement.of("idle: threads", number(status.get(), "Threads"), Unit.THREADS));
+      double since =
+          wakeUps(nodes.get(0)).entrySet().stream()
+              .mapToDouble(thread -> thread.getValue() - woken.getOrDefault(thread.getKey(), 0.0))
+              .sum();
+      found.add(Measurement.of("idle: wake-ups", since / WATCHED.toSeconds(), Unit.A_SECOND));
     }
     return found;
   }
@@ -91,6 +100,28 @@ final class Processes {
         .mapToLong(node -> node.processorTime().toNanos())
         .average()
         .orElseThrow();
+  }
+
+  /** How often each thread has slept, by Linux; empty elsewhere. */
+  private static Map<Path, Double> wakeUps(LocalNode node) throws IOException {
+    Map<Path, Double> counts = new HashMap<>();
+    Path threads = Path.of("/proc", Long.toString(node.process().pid()), "task");
+    if (Files.exists(threads)) {
+      try (DirectoryStream<Path> all = Files.newDirectoryStream(threads)) {
+        for (Path thread : all) {
+          try {
+            counts.put(
+                thread,
+                number(Files.readAllLines(thread.resolve("status")), "voluntary_ctxt_switches"));
+          } catch (IOException e) {
+            if (Files.exists(thread)) { // else it has just ended
+              throw e;
+            }
+          }
+        }
+      }
+    }
+    return counts;
   }
 
   /** What Linux says of a process; empty elsewhere. */

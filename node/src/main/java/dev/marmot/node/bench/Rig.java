@@ -37,4 +37,8 @@ record Rig(LocalCluster cluster, LocalFolder folder, BenchOptions options) {
     }
     return newest;
   }
+
+  void create(Path file) {
+    LoadTable.create(file, options.tables(), options.databaseRows());
+  }
 }

@@ -6,6 +6,8 @@ public enum Unit {
   ROWS_A_SECOND("rows/s", true),
   PERCENT_OF_A_CORE("% of a core", false),
   MEBIBYTES("MiB", false),
+  PERCENT("%", true),
+  A_SECOND("/s", false),
   THREADS("threads", false);
 
   private final String text;

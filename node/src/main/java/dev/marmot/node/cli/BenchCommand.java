@@ -30,9 +30,11 @@ final class BenchCommand implements Callable<Integer> {
   private static final int MOST_NODES = 5;
   private static final int MOST_SHARDS = 64;
   private static final Pattern SWEEP =
-      Pattern.compile("(nodes|shards|row-bytes|rows|tls)=([0-9]{1,8}(?:,[0-9]{1,8})*)");
+      Pattern.compile(
+          "(nodes|shards|row-bytes|rows|tables|database-rows|tls)=([0-9]{1,8}(?:,[0-9]{1,8})*)");
 
   private final Environment environment;
+  private int clusters;
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -68,6 +70,27 @@ final class BenchCommand implements Callable<Integer> {
   private int rows;
 
   @Option(
+      names = "--tables",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Tables over which the rows are spread, 1 to 1000; default 1.")
+  private int tables;
+
+  @Option(
+      names = "--database-rows",
+      paramLabel = "N",
+      defaultValue = "0",
+      description = "Rows that the files have before, up to 10000000; default 0.")
+  private int databaseRows;
+
+  @Option(
+      names = "--runs",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Measure so often, 1 to 25, and print the medians; default 1.")
+  private int runs;
+
+  @Option(
       names = "--seconds",
       paramLabel = "N",
       defaultValue = "10",
@@ -78,7 +101,8 @@ final class BenchCommand implements Callable<Integer> {
       names = "--sweep",
       paramLabel = "OPTION=N,N,...",
       description =
-          "Measure a cluster for each of these values of nodes, shards, row-bytes or rows, as in"
+          "Measure a cluster for each of these values of nodes, shards, row-bytes, rows,"
+              + " tables or database-rows, as in"
               + " shards=1,4,16; tls=0,1 measures without and with TLS.")
   private @Nullable String sweep;
 
@@ -119,11 +143,20 @@ final class BenchCommand implements Callable<Integer> {
       reports.add(BenchReport.read(file));
     }
     if (reports.size() < 2) {
-      reports.add(new Bench(options(), environment.err()).run());
+      reports.add(measure());
     }
     BenchReport newest = reports.get(reports.size() - 1);
     environment.out().println(json ? newest.json() : BenchTable.render(reports));
     return ExitCode.OK.number();
+  }
+
+  private BenchReport measure() throws Exception {
+    List<BenchReport> all = new ArrayList<>();
+    for (int run = 0; run < runs; run++) {
+      clusters++;
+      all.add(new Bench(options(), environment.err()).run());
+    }
+    return BenchReport.median(all);
   }
 
   private void checkSizes() {
@@ -131,6 +164,9 @@ final class BenchCommand implements Callable<Integer> {
     within("--shards", shards, 1, MOST_SHARDS);
     within("--row-bytes", rowBytes, 1, 1_000_000);
     within("--rows", rows, 1000, 10_000_000);
+    within("--tables", tables, 1, 1000);
+    within("--database-rows", databaseRows, 0, 10_000_000);
+    within("--runs", runs, 1, 25);
   }
 
   private int sweep(String over) throws Exception {
@@ -138,8 +174,8 @@ final class BenchCommand implements Callable<Integer> {
     if (!parts.matches()) {
       throw new ParameterException(
           spec.commandLine(),
-          "--sweep: must be nodes, shards, row-bytes or rows with values, as in shards=1,4,16"
-              + " (got %s)".formatted(over));
+          "--sweep: must be nodes, shards, row-bytes, rows, tables or database-rows with values,"
+              + " as in shards=1,4,16 (got %s)".formatted(over));
     }
     List<String> values = List.of(parts.group(2).split(",", -1));
     List<BenchReport> reports = new ArrayList<>();
@@ -150,7 +186,7 @@ final class BenchCommand implements Callable<Integer> {
     for (String value : values) {
       set(parts.group(1), Integer.parseInt(value));
       environment.err().println(parts.group(1) + " = " + value);
-      reports.add(new Bench(options(), environment.err()).run());
+      reports.add(measure());
     }
     environment
         .out()
@@ -164,6 +200,8 @@ final class BenchCommand implements Callable<Integer> {
       case "nodes" -> nodes = value;
       case "shards" -> shards = value;
       case "row-bytes" -> rowBytes = value;
+      case "tables" -> tables = value;
+      case "database-rows" -> databaseRows = value;
       case "tls" -> tls = value != 0;
       default -> rows = value;
     }
@@ -171,13 +209,16 @@ final class BenchCommand implements Callable<Integer> {
 
   private BenchOptions options() {
     return new BenchOptions(
-        Optional.ofNullable(directory),
+        Optional.ofNullable(directory)
+            .map(place -> runs == 1 && sweep == null ? place : place.resolve("cluster" + clusters)),
         scenarios.isEmpty() ? EnumSet.allOf(Scenario.class) : EnumSet.copyOf(scenarios),
         nodes,
         shards,
         rowBytes,
         seconds,
         rows,
+        tables,
+        databaseRows,
         tls,
         ThisProgram.command());
   }

@@ -5,7 +5,10 @@ import dev.marmot.node.start.Version;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.security.Security;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
@@ -49,6 +52,7 @@ public final class Main implements Runnable {
   static final String LOG_LEVEL = "marmot.log.level";
 
   private static final String JSON = "--json";
+  private static final Set<String> ABOUT_ALL = Set.of("help", "completion", "warm-up");
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -95,48 +99,17 @@ public final class Main implements Runnable {
 
   static int run(Environment environment, String... args) {
     Set<String> flags = RunSpec.flags(RunCommand.spec(environment));
-    return new Main().commandLine(environment).execute(Arguments.normalize(flags, args));
+    String[] words = Arguments.normalize(flags, args);
+    return new Main().commandLine(environment, words).execute(words);
   }
 
-  CommandLine commandLine(Environment environment) {
+  CommandLine commandLine(Environment environment, String... args) {
     CommandLine line = new CommandLine(this);
-    line.addSubcommand("run", RunCommand.spec(environment));
-    line.addSubcommand("status", new StatusCommand(environment));
-    line.addSubcommand("barrier", new BarrierCommand(environment));
-    line.addSubcommand("top", new TopCommand(environment));
-    line.addSubcommand("position", new PositionCommand(environment));
-    line.addSubcommand("wait", new WaitCommand(environment));
-    line.addSubcommand("events", new EventsCommand(environment));
-    line.addSubcommand("conflicts", new ConflictsCommand(environment));
-    line.addSubcommand("held", new HeldCommand(environment));
-    line.addSubcommand("retry", new RetryCommand(environment));
-    line.addSubcommand("schema", SchemaCommand.line(environment));
-    line.addSubcommand("shards", new ShardsCommand(environment));
-    line.addSubcommand("move", new MoveCommand(environment));
-    line.addSubcommand("drain", new DrainCommand(environment));
-    line.addSubcommand("rebalance", new RebalanceCommand(environment));
-    line.addSubcommand("join", new JoinCommand(environment));
-    line.addSubcommand("remove", new RemoveCommand(environment));
-    line.addSubcommand("recover", new RecoverCommand(environment));
-    line.addSubcommand("reset", new ResetCommand(environment));
-    line.addSubcommand("verify", new VerifyCommand(environment));
-    line.addSubcommand("snapshot", SnapshotCommand.line(environment));
-    line.addSubcommand("feed", FeedCommand.line(environment));
-    line.addSubcommand("watch", new WatchCommand(environment));
-    line.addSubcommand("doctor", new DoctorCommand(environment));
-    line.addSubcommand("config", ConfigCommand.line(environment));
-    line.addSubcommand("certs", CertsCommand.line());
-    line.addSubcommand("user", UserCommand.line(environment));
-    line.addSubcommand("work", new WorkCommand(environment));
-    line.addSubcommand("log-level", new LogLevelCommand(environment));
-    line.addSubcommand("support-bundle", new SupportBundleCommand(environment));
-    line.addSubcommand("completion", new CompletionCommand());
-    line.addSubcommand("sql", new SqlCommand(environment));
-    line.addSubcommand("cleanup", new CleanupCommand(environment));
-    line.addSubcommand("demo", new DemoCommand(environment));
-    line.addSubcommand("bench", new BenchCommand(environment));
-    line.addSubcommand("warm-up", new WarmUpCommand(environment));
-    line.addSubcommand("help", new CommandLine.HelpCommand());
+    Map<String, Supplier<Object>> commands = commands(environment);
+    if (args.length > 0 && commands.containsKey(args[0]) && !ABOUT_ALL.contains(args[0])) {
+      commands.keySet().retainAll(Set.of(args[0])); // to describe all takes a fifth of a second
+    }
+    commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
     line.setOut(environment.out());
     line.setErr(environment.err());
     line.setCaseInsensitiveEnumValuesAllowed(true);
@@ -144,6 +117,48 @@ public final class Main implements Runnable {
     line.setExecutionExceptionHandler(this::failed);
     line.setExecutionStrategy(this::execute);
     return line;
+  }
+
+  private static Map<String, Supplier<Object>> commands(Environment environment) {
+    Map<String, Supplier<Object>> all = new LinkedHashMap<>();
+    all.put("run", () -> RunCommand.spec(environment));
+    all.put("status", () -> new StatusCommand(environment));
+    all.put("barrier", () -> new BarrierCommand(environment));
+    all.put("top", () -> new TopCommand(environment));
+    all.put("position", () -> new PositionCommand(environment));
+    all.put("wait", () -> new WaitCommand(environment));
+    all.put("events", () -> new EventsCommand(environment));
+    all.put("conflicts", () -> new ConflictsCommand(environment));
+    all.put("held", () -> new HeldCommand(environment));
+    all.put("retry", () -> new RetryCommand(environment));
+    all.put("schema", () -> SchemaCommand.line(environment));
+    all.put("shards", () -> new ShardsCommand(environment));
+    all.put("move", () -> new MoveCommand(environment));
+    all.put("drain", () -> new DrainCommand(environment));
+    all.put("rebalance", () -> new RebalanceCommand(environment));
+    all.put("join", () -> new JoinCommand(environment));
+    all.put("remove", () -> new RemoveCommand(environment));
+    all.put("recover", () -> new RecoverCommand(environment));
+    all.put("reset", () -> new ResetCommand(environment));
+    all.put("verify", () -> new VerifyCommand(environment));
+    all.put("snapshot", () -> SnapshotCommand.line(environment));
+    all.put("feed", () -> FeedCommand.line(environment));
+    all.put("watch", () -> new WatchCommand(environment));
+    all.put("doctor", () -> new DoctorCommand(environment));
+    all.put("config", () -> ConfigCommand.line(environment));
+    all.put("certs", CertsCommand::line);
+    all.put("user", () -> UserCommand.line(environment));
+    all.put("work", () -> new WorkCommand(environment));
+    all.put("log-level", () -> new LogLevelCommand(environment));
+    all.put("support-bundle", () -> new SupportBundleCommand(environment));
+    all.put("completion", CompletionCommand::new);
+    all.put("sql", () -> new SqlCommand(environment));
+    all.put("cleanup", () -> new CleanupCommand(environment));
+    all.put("demo", () -> new DemoCommand(environment));
+    all.put("bench", () -> new BenchCommand(environment));
+    all.put("warm-up", () -> new WarmUpCommand(environment));
+    all.put("help", CommandLine.HelpCommand::new);
+    return all;
   }
 
   private int execute(ParseResult parsed) {

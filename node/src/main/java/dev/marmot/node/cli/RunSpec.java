@@ -231,7 +231,7 @@ final class RunSpec {
         "N",
         "How long one apply transaction should hold the write lock at most; default "
             + DEFAULT_MAX_APPLY_MILLIS
-            + ". It then leaves it free as long.");
+            + ". It then leaves it free as long. After ten seconds without a local write, it holds it up to five times as long.");
     value(
         spec,
         "apply-wait-millis",

@@ -166,7 +166,9 @@ final class Replication implements AutoCloseable {
     if (rests) {
       originLoop.wake(); // it reads on by itself
     }
-    if (rests || parts.doubt().any() || !guard.told(() -> applier.step(pace.rows()))) {
+    if (rests
+        || parts.doubt().any()
+        || !guard.told(() -> applier.step(rhythm.isIdle() ? pace.rowsWhenIdle() : pace.rows()))) {
       parts.store().reserveKeys(rhythm::awaitPause);
       settle();
       return IDLE_MILLIS;

@@ -32,9 +32,7 @@ public final class OpenTransaction {
 
   @CanIgnoreReturnValue
   <T> T get(String what, Source<T> source) {
-    if (!open) {
-      throw new IllegalStateException("cannot " + what + ": the transaction is over; begin anew");
-    }
+    check(what);
     try {
       return source.get();
     } catch (SQLException e) {
@@ -43,6 +41,12 @@ public final class OpenTransaction {
       throw e;
     } catch (RuntimeException e) {
       throw failed(e);
+    }
+  }
+
+  void check(String what) {
+    if (!open) {
+      throw new IllegalStateException("cannot " + what + ": the transaction is over; begin anew");
     }
   }
 

@@ -155,6 +155,11 @@ public final class PendingKeys implements AutoCloseable {
     }
   }
 
+  /** Whether it is known without a look that no key is pending. */
+  boolean areNone() {
+    return empty && unread == null;
+  }
+
   public OptionalLong newestSeq(long table, byte[] key) throws SQLException {
     readNow();
     if (empty) {

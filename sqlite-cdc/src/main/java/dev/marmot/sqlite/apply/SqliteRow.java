@@ -55,7 +55,9 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
 
   @Override
   public final void unpark() {
-    open.run("unpark a row", () -> in.kept().parked().remove(key));
+    if (in.kept().parked().any()) {
+      open.run("unpark a row", () -> in.kept().parked().remove(key));
+    }
   }
 
   @Override
@@ -70,7 +72,9 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
 
   @Override
   public final void unhide() {
-    open.run("forget a hidden row", () -> in.kept().hidden().remove(key));
+    if (in.kept().hidden().any()) {
+      open.run("forget a hidden row", () -> in.kept().hidden().remove(key));
+    }
   }
 
   @Override
@@ -85,7 +89,9 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
 
   @Override
   public final void unhold() {
-    open.run("forget a held row", () -> in.kept().held().remove(image));
+    if (in.kept().held().any()) {
+      open.run("forget a held row", () -> in.kept().held().remove(image));
+    }
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
@@ -52,6 +53,9 @@ final class TableRow extends SqliteRow {
 
   @Override
   public OptionalLong pending() {
+    if (in.side().pending().areNone()) {
+      return OptionalLong.empty();
+    }
     return open.get(
         "read the pending keys",
         () -> in.side().pending().newestSeq(table.schema().id(), key().canonical()));
@@ -139,18 +143,19 @@ final class TableRow extends SqliteRow {
       delete();
       return WriteResult.Stored.STORED;
     }
+    open.check("write a row");
     StoredRow vacated = in.vacated().remove(key());
     StoredRow before = before(vacated);
-    WriteResult result =
-        open.get(
-            "write to table " + table.schema().name(),
-            () -> {
-              in.side().triggers().suspend(table.schema());
-              in.read().forget(key());
-              return table.write(image(), vacated);
-            });
-    tell(before);
-    return result;
+    try { // no lambda for each row: Java's first compiler makes them slowly
+      in.side().triggers().suspend(table.schema());
+      in.read().forget(key());
+      WriteResult result = table.write(image(), vacated);
+      tell(before);
+      return result;
+    } catch (SQLException e) {
+      throw open.failed(
+          SqliteReplicationException.cannot("write to table " + table.schema().name(), e));
+    }
   }
 
   @Override

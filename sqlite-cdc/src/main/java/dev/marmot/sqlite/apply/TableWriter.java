@@ -173,7 +173,9 @@ public final class TableWriter implements AutoCloseable {
   }
 
   private int update(CastQuery query, List<SqliteValue> values) throws SQLException {
-    return triggers.write(schema, () -> query.bind(values).update());
+    return schema.userTriggers().isEmpty()
+        ? query.bind(values).update()
+        : triggers.write(schema, () -> query.bind(values).update());
   }
 
   /**

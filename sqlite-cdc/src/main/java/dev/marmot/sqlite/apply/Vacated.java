@@ -30,7 +30,7 @@ final class Vacated {
 
   /** The row that made room under a key, which is kept no longer. */
   @Nullable StoredRow remove(RowKey key) {
-    StoredRow row = rows.remove(key);
+    StoredRow row = rows.isEmpty() ? null : rows.remove(key);
     bytes -= row == null ? 0 : RowsRead.bytes(row);
     return row;
   }

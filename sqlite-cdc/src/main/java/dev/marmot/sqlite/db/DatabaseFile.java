@@ -58,6 +58,8 @@ public final class DatabaseFile {
     check();
     SQLiteConfig config = new SQLiteConfig();
     config.resetOpenMode(SQLiteOpenMode.CREATE);
+    config.setOpenMode(SQLiteOpenMode.NOMUTEX); // the driver locks the connection for each call
+
     if (readOnly) {
       config.setReadOnly(true);
     }

@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.CoreStatement;
 import org.sqlite.core.DB;
+import org.sqlite.core.SafeStmtPtr.SafePtrFunction;
+import org.sqlite.core.SafeStmtPtr.SafePtrLongFunction;
 
 /**
  * One prepared statement. Confined to the thread of its connection.
@@ -34,6 +36,7 @@ public final class Query implements AutoCloseable {
   private final DB db;
   private @Nullable Object[] parameters = new Object[4];
   private @Nullable CoreStatement prepared;
+  private @Nullable Row cursor;
 
   public Query(Connection connection, String sql) throws SQLException {
     this.connection = connection;
@@ -123,7 +126,10 @@ public final class Query implements AutoCloseable {
         return;
       }
       try {
-        Row row = new Row(statement);
+        if (cursor == null) {
+          cursor = new Row(statement);
+        }
+        Row row = cursor;
         while (test.accept(row) && step(statement)) {
           // Each step is a row that the test wants to see.
         }
@@ -160,6 +166,7 @@ public final class Query implements AutoCloseable {
   public void close() throws SQLException {
     CoreStatement statement = prepared;
     prepared = null;
+    cursor = null;
     if (statement != null) {
       ((PreparedStatement) statement).close();
     }
@@ -179,6 +186,14 @@ public final class Query implements AutoCloseable {
   public static final class Row {
     private final CoreStatement statement;
 
+    private int first;
+    private int count;
+
+    // Made once: Java's first compiler takes longer for a lambda than SQLite for a value.
+    private final SafePtrLongFunction<SQLException> number =
+        (db, pointer) -> db.column_long(pointer, first);
+    private final SafePtrFunction<List<SqliteValue>, SQLException> values = this::readAll;
+
     private Row(CoreStatement statement) {
       this.statement = statement;
     }
@@ -188,7 +203,8 @@ public final class Query implements AutoCloseable {
     }
 
     public long number(int column) throws SQLException {
-      return statement.pointer.safeRunLong((db, pointer) -> db.column_long(pointer, column));
+      first = column;
+      return statement.pointer.safeRunLong(number);
     }
 
     public String text(int column) throws SQLException {
@@ -201,15 +217,18 @@ public final class Query implements AutoCloseable {
       return statement.pointer.safeRun((db, pointer) -> blob(db, pointer, column));
     }
 
-    public List<SqliteValue> values(int from, int count) throws SQLException {
-      SqliteValue[] values = new SqliteValue[count];
-      statement.pointer.safeRunConsume(
-          (db, pointer) -> {
-            for (int i = 0; i < count; i++) {
-              values[i] = read(db, pointer, from + i);
-            }
-          });
-      return List.of(values);
+    public List<SqliteValue> values(int from, int columns) throws SQLException {
+      first = from;
+      count = columns;
+      return statement.pointer.safeRun(values);
+    }
+
+    private List<SqliteValue> readAll(DB db, long pointer) throws SQLException {
+      SqliteValue[] found = new SqliteValue[count];
+      for (int i = 0; i < count; i++) {
+        found[i] = read(db, pointer, first + i);
+      }
+      return List.of(found);
     }
 
     private static SqliteValue read(DB db, long pointer, int column) throws SQLException {

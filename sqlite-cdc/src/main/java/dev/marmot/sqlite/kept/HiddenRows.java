@@ -34,7 +34,7 @@ public final class HiddenRows implements AutoCloseable {
     remove = new Query(connection, "DELETE FROM main.__marmot_hidden WHERE tbl=?1 AND k=?2");
   }
 
-  boolean any() {
+  public boolean any() {
     return any;
   }
 

@@ -45,7 +45,7 @@ public final class ParkedRows implements AutoCloseable {
     any = found;
   }
 
-  boolean any() {
+  public boolean any() {
     return any;
   }
 

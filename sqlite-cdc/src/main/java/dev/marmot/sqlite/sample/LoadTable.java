@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.sample;
 
+import dev.marmot.sqlite.db.Statements;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -7,6 +8,8 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
 
 /**
@@ -22,7 +25,7 @@ public final class LoadTable implements AutoCloseable {
   private static final int TEXT = 1 << 16;
 
   private final Connection connection;
-  private final PreparedStatement insert;
+  private final List<PreparedStatement> inserts = new ArrayList<>();
   private final PreparedStatement newest;
   private final SplittableRandom random = new SplittableRandom();
   private final String text;
@@ -36,16 +39,33 @@ public final class LoadTable implements AutoCloseable {
             .ints(TEXT + bytes, 'a', 'z' + 1)
             .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
             .toString();
-    this.insert = connection.prepareStatement("INSERT INTO load(id, n, body) VALUES(?, ?, ?)");
-    this.newest = connection.prepareStatement("SELECT max(id) FROM load WHERE id > ? AND id < ?");
+    long tables =
+        Statements.number(connection, "SELECT count(*) FROM sqlite_schema WHERE name GLOB 'load*'");
+    for (int i = 0; i < tables; i++) {
+      inserts.add(
+          connection.prepareStatement("INSERT INTO load" + i + "(id, n, body) VALUES(?, ?, ?)"));
+    }
+    this.newest = connection.prepareStatement("SELECT max(id) FROM load0 WHERE id > ? AND id < ?");
   }
 
-  /** Makes a new file with the empty table. */
-  public static void create(Path file) {
+  /**
+   * Makes a new file.
+   *
+   * @param tables over which the rows of each transaction are spread
+   * @param rows that it has from the beginning, the same in every file
+   */
+  public static void create(Path file, int tables, int rows) {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA journal_mode=WAL");
-      statement.execute("CREATE TABLE load(id INTEGER PRIMARY KEY, n INTEGER, body TEXT)");
+      for (int i = 0; i < tables; i++) {
+        statement.execute(
+            "CREATE TABLE load" + i + "(id INTEGER PRIMARY KEY, n INTEGER, body TEXT)");
+      }
+      statement.execute(
+          "INSERT INTO load0 WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)"
+              + " SELECT i, i, printf('%0100d', i) FROM c LIMIT "
+              + rows);
     } catch (SQLException e) {
       throw new SampleShopException("create " + file, e);
     }
@@ -71,11 +91,23 @@ public final class LoadTable implements AutoCloseable {
     }
   }
 
+  /** Commits no longer wait for the disk, as most applications have it in WAL mode. */
+  public void stopSyncing() {
+    try {
+      Statements.execute(connection, "PRAGMA synchronous=NORMAL");
+    } catch (SQLException e) {
+      throw new SampleShopException("stop syncing", e);
+    }
+  }
+
   /** Inserts rows in one transaction, the first under this number. */
   public void insert(int writer, long first, int rows) {
     try {
       connection.setAutoCommit(false);
       for (long number = first; number < first + rows; number++) {
+        // The last row goes into the first table, where readers look.
+        PreparedStatement insert =
+            inserts.get((int) ((first + rows - 1 - number) % inserts.size()));
         insert.setLong(1, writer * OF_EACH_WRITER + number);
         insert.setLong(2, number);
         int begin = random.nextInt(TEXT);

@@ -20,6 +20,8 @@ public final class Rhythm {
 
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   /** After so many milliseconds each, SQLite's busy handler looks again; in the end every 100. */
   private static final int[] LOOKS = {1, 2, 5, 10, 15, 20, 25, 25, 25, 50, 50};
 
@@ -64,6 +66,11 @@ public final class Rhythm {
 
   private boolean isBusy() {
     return hasCommitted() || !isSince(OFTEN_NANOS);
+  }
+
+  /** Whether nobody has committed for so long that nobody is expected to. */
+  public boolean isIdle() {
+    return isSince(IDLE_NANOS) && !hasCommitted();
   }
 
   /** Whether nobody has committed for a while. */

@@ -113,33 +113,28 @@ public final class RowRules {
     addWriters(changes, position, slot);
     List<Step> left = new ArrayList<>(steps.size());
     for (Step step : steps) {
-      if (judged(step, changes.origin(), () -> makeRoom(step))) {
+      try {
+        makeRoom(step);
         left.add(step);
+      } catch (RowRefusedException e) {
+        refused(step, changes.origin(), e);
       }
     }
     left.sort(Comparator.comparing(step -> step.row().isWrittenLast()));
     for (Step step : left) {
-      judged(step, changes.origin(), () -> write(changes, present(step), position));
+      try {
+        write(changes, present(step), position);
+      } catch (RowRefusedException e) {
+        refused(step, changes.origin(), e);
+      }
     }
     return placed;
   }
 
-  /**
-   * Does a part of what an image needs. Where SQLite refuses it, the image is held, unless a local
-   * row stands in its place anyway.
-   *
-   * @return false when it was refused
-   */
-  @CanIgnoreReturnValue
-  private boolean judged(Step step, int origin, Runnable part) {
-    try {
-      part.run();
-      return true;
-    } catch (RowRefusedException e) {
-      if (!step.pending() && !step.unchanged()) {
-        step.row().hold(origin, e.reason());
-      }
-      return false;
+  /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
+  private static void refused(Step step, int origin, RowRefusedException refusal) {
+    if (!step.pending() && !step.unchanged()) {
+      step.row().hold(origin, refusal.reason());
     }
   }
 

@@ -41,14 +41,18 @@ public final class Cutter {
     }
     List<Piece> pieces = new ArrayList<>();
     Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
-    if (schema.getSerializedSize() > rules.chunkBytes()) {
+    if (!captured.schema().isEmpty()
+        && schema.getSerializedSize() + inlineLimit > rules.chunkBytes()) {
       addPieces(pieces, schema.toByteString(), 1);
     }
     int schemaChunks = pieces.size();
     for (List<RowImage> rows : Slicer.slice(captured.rows(), rules.pieceBytes())) {
       addPieces(pieces, rows);
     }
-    boolean inline = pieces.size() == 1 && pieces.get(0).bytes().size() < inlineLimit;
+    boolean inline =
+        pieces.size() == 1
+            && pieces.size() > schemaChunks
+            && pieces.get(0).bytes().size() < inlineLimit;
     Record.Builder record =
         Record.newBuilder()
             .setId(id.toWire())

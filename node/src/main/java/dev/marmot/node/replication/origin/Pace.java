@@ -18,6 +18,8 @@ public final class Pace {
   /** What a row costs in a table with some indexes, until it is known. */
   private static final double FIRST_NANOS_PER_ROW = 50_000;
 
+  private static final int WHEN_IDLE = 5;
+
   private final int mostRows;
   private final long mostNanos;
   private double nanosPerRow = FIRST_NANOS_PER_ROW;
@@ -34,6 +36,11 @@ public final class Pace {
       return mostRows;
     }
     return Math.max(LEAST_ROWS, (int) (AIM * mostNanos / nanosPerRow));
+  }
+
+  /** The same where no application writes: fewer transactions write fewer pages of indexes. */
+  public int rowsWhenIdle() {
+    return Math.min(mostRows, WHEN_IDLE * rows());
   }
 
   /** A transaction of so many rows held the lock for so long. */

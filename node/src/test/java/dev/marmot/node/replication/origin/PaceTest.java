@@ -27,6 +27,7 @@ class PaceTest {
       pace.held(pace.rows(), pace.rows() * 1_000_000L);
     }
     assertThat(pace.rows()).isBetween(740, 760);
+    assertThat(pace.rowsWhenIdle()).isBetween(3_700, 3_800);
     for (int i = 0; i < 40; i++) {
       pace.held(pace.rows(), pace.rows() * 10_000L);
     }
