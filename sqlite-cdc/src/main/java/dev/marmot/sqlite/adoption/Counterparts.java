@@ -58,7 +58,7 @@ final class Counterparts {
       tables.forEach(row -> folded.add(Sql.fold(row.text(0))));
     }
     return known.tables().values().stream().anyMatch(t -> !folded.contains(Sql.fold(t.name())))
-        || folded.stream().anyMatch(name -> known.table(name).isEmpty() && isForAWhile(name));
+        || folded.stream().anyMatch(name -> isForAWhile(name) && known.table(name).isEmpty());
   }
 
   private static boolean isForAWhile(String name) {

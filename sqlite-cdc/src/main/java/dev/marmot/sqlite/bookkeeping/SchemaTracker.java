@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SchemaTracker.class);
+  private static final int MOST_NAMED = 50;
 
   private final Connection connection;
   private final Hooks hooks;
@@ -163,7 +164,8 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
         Installed installed = hooks.install(connection, replicating, seqFloor);
         if (installed.changed()) {
           log.atInfo()
-              .addKeyValue("hooked", installed.hooked())
+              .addKeyValue("tables", installed.hooked().size())
+              .addKeyValue("hooked", installed.hooked().stream().limit(MOST_NAMED).toList())
               .addKeyValue("unhooked", installed.unhooked())
               .addKeyValue("loggedRows", installed.loggedRows())
               .log("hooks installed");

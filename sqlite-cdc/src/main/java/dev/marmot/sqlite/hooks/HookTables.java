@@ -6,9 +6,10 @@ import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** The tables that the hooks need. Confined to its caller's thread. */
+/** The tables that the hooks need. Confined to one transaction. */
 public final class HookTables {
   private final Connection connection;
+  private long newestId;
 
   HookTables(Connection connection) {
     this.connection = connection;
@@ -50,18 +51,21 @@ public final class HookTables {
   /** The next number that no table ever had, also after the counter itself was lost. */
   long nextId() throws SQLException {
     long next =
-        Statements.number(
-            connection,
-            """
+        newestId > 0
+            ? newestId + 1
+            : Statements.number(
+                connection,
+                """
             SELECT max(
               ifnull((SELECT max(next_id) FROM main.__marmot_hooks), 1),
               ifnull((SELECT max(abs(tbl) %% %d) FROM main.__marmot_change_log), 0) + 1,
               ifnull((SELECT max(CAST(substr(name, 10) AS INTEGER)) FROM main.sqlite_schema
                 WHERE type='trigger' AND name GLOB '__marmot_[0-9]*'), 0) + 1)
             """
-                .formatted(HookSql.RESENT));
+                    .formatted(HookSql.RESENT));
     Statements.execute(connection, "DELETE FROM main.__marmot_hooks");
     Statements.execute(connection, "INSERT INTO main.__marmot_hooks VALUES(" + (next + 1) + ")");
+    newestId = next;
     return next;
   }
 

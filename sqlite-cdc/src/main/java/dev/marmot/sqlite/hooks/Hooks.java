@@ -181,6 +181,7 @@ public final class Hooks {
     private final Map<String, Long> numbers;
     private final List<String> hooked = new ArrayList<>();
     private final List<String> unhooked = new ArrayList<>();
+    private final NewTriggers triggers = new NewTriggers();
     private long loggedRows;
 
     Run(Connection connection, boolean replicating, Map<String, Long> numbers) {
@@ -207,6 +208,7 @@ public final class Hooks {
       for (TableSchema table : byName(schema)) {
         hook(table, census, own, logLost);
       }
+      triggers.create(connection);
       return new Installed(reader.read(connection), hooked, unhooked, loggedRows, true);
     }
 
@@ -258,8 +260,12 @@ public final class Hooks {
       Set<String> drop = new HashSet<>(have.keySet());
       drop.removeIf(stays);
       drop(drop);
-      for (String sql : create.values()) {
-        execute(sql);
+      for (Map.Entry<String, String> hook : create.entrySet()) {
+        if (hook.getKey().endsWith(KEEP)) {
+          execute(hook.getValue());
+        } else {
+          triggers.add(hook.getKey(), table.name(), hook.getValue());
+        }
       }
       if (!drop.isEmpty() || !create.isEmpty()) {
         hooked.add(table.name());

@@ -3,11 +3,13 @@ package dev.marmot.sqlite.migration;
 import dev.marmot.sqlite.TableShape.Ids;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Tells the tables of a file their identities. Pure. */
@@ -20,6 +22,8 @@ public final class IdentifiedTables {
    * @param known what is known of it; tables that it does not have keep those of their names
    */
   public static DatabaseSchema of(DatabaseSchema schema, FileSchema known) {
+    Map<String, MigratedTable> byName = new HashMap<>();
+    known.tables().values().forEach(table -> byName.putIfAbsent(Sql.fold(table.name()), table));
     Map<String, TableSchema> tables = new HashMap<>();
     schema
         .tables()
@@ -27,8 +31,7 @@ public final class IdentifiedTables {
             (name, table) ->
                 tables.put(
                     name,
-                    known
-                        .table(name)
+                    Optional.ofNullable(byName.get(Sql.fold(name)))
                         .map(found -> table.identified(ids(table, found)))
                         .orElse(table)));
     return new DatabaseSchema(schema.version(), schema.encoding(), tables, schema.refused());
