@@ -4,7 +4,8 @@ import os
 import sys
 
 from .. import command
-from . import answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, speed, sweeps, tables
+from . import (answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, speed, sweeps,
+               tables)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,

@@ -14,7 +14,8 @@ MOST_BYTES = 10**8  # of one load
 def point(option, value, rows):
     """Rows a second with Marmot and without, when all nodes write."""
     rows = min(rows, MOST_BYTES // value) if option == "row-bytes" else rows
-    (figure,) = json.loads(marmot("bench", "writers", "--json", f"--{option}={value}", f"--rows={rows}"))["measurements"]
+    said = marmot("bench", "writers", "--json", f"--{option}={value}", f"--rows={rows}")
+    (figure,) = json.loads(said)["measurements"]
     report(f"{option} {value}", f"{figure['value']:,.0f} rows/s, plain files {figure['bound']:,.0f}")
     return value, figure["value"], figure["bound"]
 

@@ -15,7 +15,7 @@ import org.apache.ratis.util.TimeDuration;
 /** Every setting of Ratis that matters, with its reason. Pure functions. */
 final class RatisOptions {
   /** Also the largest log entry; our limit on a proposal leaves room for what Raft adds. */
-  private static final int APPENDER_BUFFER_BYTES = (1 << 20) + (128 << 10);
+  private static final int APPENDER_BUFFER_BYTES = 2 << 20;
 
   static final int MAX_ENTRY_BYTES = APPENDER_BUFFER_BYTES - (64 << 10);
 

@@ -32,9 +32,9 @@ public final class EntryBuilder {
         .toByteString();
   }
 
-  /** Whether these records, with so many rows and bytes together, may share an entry. */
+  /** Whether one more record fits, which would bring the entry to this many rows and bytes. */
   public static boolean fits(List<OrderItem> items, int rows, long rawBytes) {
-    return items.size() <= MOST_ITEMS
+    return items.size() < MOST_ITEMS
         && rows <= MOST_ROWS
         && rawBytes <= MOST_RAW_BYTES
         && items.stream().mapToInt(OrderItem::getSerializedSize).sum() < MOST_BYTES;

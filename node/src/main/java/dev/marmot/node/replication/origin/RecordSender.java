@@ -8,7 +8,6 @@ import dev.marmot.raft.LogId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Proposes the records of one epoch that are due, in order; at most one entry of them is under way.
@@ -42,15 +41,13 @@ final class RecordSender {
       }
       boolean alone = EntryBuilder.standsAlone(f.record());
       boolean complete = f.chunksCommitted() || !rules.keep(Rule.CHUNKS_BEFORE_RECORD);
-      OrderItem item = OrderItem.newBuilder().setRecord(f.record()).build();
-      List<OrderItem> with = Stream.concat(items.stream(), Stream.of(item)).toList();
       if (!complete
           || !f.recordAttempt().isDue(now)
           || (!items.isEmpty()
-              && (alone || !EntryBuilder.fits(with, rows + f.rows(), rawBytes + f.rawBytes())))) {
+              && (alone || !EntryBuilder.fits(items, rows + f.rows(), rawBytes + f.rawBytes())))) {
         break;
       }
-      items.add(item);
+      items.add(OrderItem.newBuilder().setRecord(f.record()).build());
       attempts.add(f.recordAttempt());
       rows += f.rows();
       rawBytes += f.rawBytes();
