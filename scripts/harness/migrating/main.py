@@ -14,6 +14,7 @@ from .trial import Trial
 WAYS = {
     "one": lambda trial: trial.migrate(trial.nodes[0]),
     "rolling": lambda trial: [trial.migrate(node) for node in trial.nodes],
+    "barrier": Trial.migrate_in_turn,
     "together": lambda trial: trial.migrate(*trial.nodes),
 }
 
@@ -28,7 +29,7 @@ Installs migration tools and runs them on clusters of three nodes whose applicat
 See docs/internals/testing.md. Needs the built jar. Exit code 0: all files ended alike, and nothing was lost.""")
     made.add_argument("tools", nargs="*", metavar="TOOL", help="one or more of those above (all)")
     made.add_argument("--way", choices=WAYS, action="append",
-                      help="on one node, rolling over all, or on all together (all three)")
+                      help="on one node, rolling over all, the same with barriers, or on all together (all four)")
     made.add_argument("--kill", type=int, metavar="N",
                       help="no tools: kill Marmot N times while a large table is changed by statements")
     made.add_argument("--seed", type=int, help="with --kill: chooses the moments; else the clock does")

@@ -88,6 +88,13 @@ class Trial:
         """Runs all further migrations on these nodes at the same time."""
         return self.call(self.tool.migrate, *nodes)
 
+    def migrate_in_turn(self):
+        """With a barrier before each further node, the tool has nothing left to do there."""
+        self.migrate(self.nodes[0])
+        for node in self.nodes[1:]:
+            if not node.barrier(60) or self.tool.says in self.migrate(node)[0]:
+                self.outcome.wrong.append(f"no barrier on node {node.number}, or {self.tool.name} migrated again")
+
     def await_schema(self, columns):
         """Returns when all files have the same schema, with these columns of `note`."""
         def there():
