@@ -151,6 +151,8 @@ final class SyncedAppendsTest {
       } finally {
         timer.shutdownNow();
       }
+      // Ratis fails the append first, and tells the state machine afterwards.
+      await().dontCatchUncaughtExceptions().until(() -> !cluster.failures.isEmpty());
       assertThat(cluster.failures).singleElement().asString().contains("cannot write the raft log");
     }
   }
