@@ -2,8 +2,10 @@
 import json
 import os
 import random
+import subprocess
 import time
 
+from .. import power
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..guarantees import fates, rows
@@ -30,24 +32,31 @@ CHANGES = [
 LATEST = 6  # seconds after a change at which a node is killed
 
 
-def run(home, kills, seed):
-    """Kills the node of the application that changes the table, and one that follows, in turn; what is wrong."""
+def run(home, kills, seed, cuts):
+    """Kills the node of the application that changes the table, and one that follows, in turn; what is wrong.
+
+    cuts: their servers lose their power. Then only the third node has an application that writes notes.
+    """
     chance = random.Random(seed)
     nodes = new_nodes(os.path.join(home, "kills"), 3, "--shards=2", "--schema-max-hold=200ms")
     for node in nodes:
         node.create("")
+        if cuts:
+            node.disk = power.Disk(node.home, power.library(home))
     with Cluster(nodes) as cluster:
         cluster.start()
-        author = nodes[0].connect()
-        author.executescript(FIRST)
+        _migrate(nodes[0], FIRST)
         _await_equal(nodes)
-        with Applications(nodes, write) as applications:
+        with Applications(nodes[2:] if cuts else nodes, write) as applications:
             for number in range(kills):
-                victim = nodes[0 if number % 2 == 0 else chance.randrange(1, 3)]
-                author.executescript(CHANGES[number % len(CHANGES)])
+                victim = nodes[0 if number % 2 == 0 else chance.randrange(1, 2 if cuts else 3)]
+                _migrate(nodes[0], CHANGES[number % len(CHANGES)])
                 delay = chance.uniform(0, LATEST)
                 time.sleep(delay)  # the moment is what is tried
-                victim.kill()
+                if cuts:
+                    victim.lose_power(chance)
+                else:
+                    victim.kill()
                 victim.start()
                 cluster.await_ready()
                 took = _await_equal(nodes)
@@ -55,6 +64,12 @@ def run(home, kills, seed):
                       flush=True)
         _await_equal(nodes)
         return _judge(nodes, applications.results)
+
+
+def _migrate(node, sql):
+    """In a process of the node's server, which has synced when it ends."""
+    subprocess.run(["sqlite3", "-bail", node.db, ".timeout 60000", "PRAGMA synchronous=FULL", sql],
+                   env=node.environment(), check=True)
 
 
 def _await_equal(nodes):
@@ -74,8 +89,8 @@ def _judge(nodes, written):
     wrong = judge.schemas({node.number: judge.schema(node.db) for node in nodes})
     wrong += [str(anomaly) for anomaly in fates.unequal({n.number: rows.read_contents(n.db) for n in nodes})]
     wrong += judge.notes(nodes[0].db, {node: notes for node, (notes, _) in written.items()}, nodes[0].conflicts())
+    wrong += [f"a write on node {node} failed: {text}" for node, (_, failed) in written.items() for text in failed]
     for node in nodes:
-        wrong += [f"a write on node {node.number} failed: {text}" for text in written[node.number][1]]
         wrong += [f"node {node.number} holds {row}" for row in json.loads(node.ask("/api/v1/held")).get("rows", [])]
         if (integrity := rows.integrity(node.db)) != "ok":
             wrong.append(f"node {node.number} is damaged: {integrity}")

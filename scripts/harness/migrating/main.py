@@ -32,6 +32,7 @@ See docs/internals/testing.md. Needs the built jar. Exit code 0: all files ended
                       help="on one node, rolling over all, the same with barriers, or on all together (all four)")
     made.add_argument("--kill", type=int, metavar="N",
                       help="no tools: kill Marmot N times while a large table is changed by statements")
+    made.add_argument("--power", action="store_true", help="with --kill: the server loses what was not synced")
     made.add_argument("--seed", type=int, help="with --kill: chooses the moments; else the clock does")
     made.add_argument("--packages", default=os.path.join(tempfile.gettempdir(), "marmot-migration-tools"),
                       help="where the tools are installed, and found the next time (%(default)s)")
@@ -55,11 +56,11 @@ def trials(pairs, packages, home):
                 yield tool, way, outcome
 
 
-def kill(home, kills, seed):
+def kill(home, kills, seed, cuts):
     """Prints what the kills did; the number of things that are wrong."""
     seed = int(time.time()) if seed is None else seed
     print(f"{kills} kills, seed {seed}", flush=True)
-    wrong = kills_of_marmot.run(home, kills, seed)
+    wrong = kills_of_marmot.run(home, kills, seed, cuts)
     print("\n".join(["FAILED", *wrong] if wrong else ["equal, nothing lost"]), flush=True)
     return len(wrong)
 
@@ -74,7 +75,7 @@ def main():
     packages = os.path.abspath(chosen.packages)
     with command.folder(chosen.dir, "check") as home:
         if chosen.kill:
-            if failed := kill(home, chosen.kill, chosen.seed):
+            if failed := kill(home, chosen.kill, chosen.seed, chosen.power):
                 sys.exit(f"{failed} failed; files and logs: {home}")
             return
         for tool in tools:

@@ -64,7 +64,8 @@ final class FeedCheck {
 
   private Path firstSnapshot(Random random) throws SQLException {
     Path file = place.resolve("first.db");
-    try (RandomApplication application = new RandomApplication(0, file, random, line -> {})) {
+    try (RandomApplication application =
+        new RandomApplication(0, file, random, false, line -> {})) {
       application.create();
     }
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, OPTIONS);
@@ -129,7 +130,7 @@ final class FeedCheck {
   }
 
   private static List<String> content(Path file, Random random) throws SQLException {
-    try (RandomApplication reader = new RandomApplication(0, file, random, line -> {})) {
+    try (RandomApplication reader = new RandomApplication(0, file, random, false, line -> {})) {
       return reader.content();
     }
   }

@@ -22,8 +22,14 @@ final class Interrupted {
     }
   }
 
+  /** A call fails, as with a full disk, and the process lives on. */
+  static final class Failed extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
   private final Runnable synced;
   private int left;
+  private boolean fails;
 
   /**
    * @param synced called when everything that is committed is durable
@@ -35,6 +41,17 @@ final class Interrupted {
   /** Strikes at this passage from now on, counted from 1. */
   void at(int passage) {
     left = passage;
+    fails = false;
+  }
+
+  /** The same, but only a call that is not made yet is struck, and merely fails. */
+  void failAt(int call) {
+    left = call;
+    fails = true;
+  }
+
+  boolean hasStruck() {
+    return left == 0;
   }
 
   ReplicaStore around(ReplicaStore store) {
@@ -54,7 +71,7 @@ final class Interrupted {
                 if (method.getName().equals("sync")) {
                   synced.run();
                 }
-                pass(writes && !method.getName().equals("begin"));
+                pass(writes && !fails && !method.getName().equals("begin"));
                 return result instanceof ApplyTransaction tx
                     ? around(ApplyTransaction.class, tx)
                     : result;
@@ -67,6 +84,9 @@ final class Interrupted {
 
   private void pass(boolean counts) {
     if (counts && left > 0 && --left == 0) {
+      if (fails) {
+        throw new Failed();
+      }
       throw new Killed();
     }
   }

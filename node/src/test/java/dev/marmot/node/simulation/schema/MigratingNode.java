@@ -138,6 +138,16 @@ final class MigratingNode implements AutoCloseable {
     life().interrupted().at(call);
   }
 
+  /** This call of its store will fail once. */
+  void failAt(int call) {
+    life().interrupted().failAt(call);
+  }
+
+  /** Whether the kill or the failure that was to come has come. */
+  boolean wasStruck() {
+    return life == null || life.interrupted().hasStruck();
+  }
+
   /** Sends what is new; whether there is more to do. */
   void send(long now) {
     guarded(() -> life().origin().step(now));
@@ -213,6 +223,8 @@ final class MigratingNode implements AutoCloseable {
       part.run();
     } catch (Interrupted.Killed e) {
       kill();
+    } catch (Interrupted.Failed e) {
+      assertThat(wasStruck()).isTrue(); // it is tried again with the next step
     }
   }
 

@@ -81,6 +81,43 @@ final class MigrationsTest {
         .isInstanceOf(AssertionError.class);
   }
 
+  /** Node 1 adopts a rebuild; node 2 converts in steps, and node 3 at once. */
+  @ParameterizedTest
+  @CsvSource({
+    "1, KILL",
+    "1, POWER_LOSS",
+    "2, KILL",
+    "2, POWER_LOSS",
+    "2, FAILED_CALL",
+    "3, KILL",
+    "3, POWER_LOSS",
+    "3, FAILED_CALL"
+  })
+  void rebuild_survivesABlowAtEachStep(int victim, MigrationsTrial.Blow blow) throws Exception {
+    List<String> before =
+        List.of(
+            "1 runs INSERT INTO p VALUES(1, 'one', 'x'), (2, 'two', 'y')",
+            "rest",
+            "2 runs INSERT INTO p VALUES(12, 'second', 'z')",
+            "3 runs INSERT INTO p VALUES(13, 'third', 'z')",
+            "1 runs CREATE TABLE new__t(id INTEGER PRIMARY KEY, a TEXT, b, c DEFAULT '-');"
+                + " INSERT INTO new__t SELECT id, a, b, '+' FROM p WHERE id = 1;"
+                + " DROP TABLE p; ALTER TABLE new__t RENAME TO p");
+    List<String> during = List.of("1 sends", "1 applies", "2 applies", "3 applies");
+    List<String> after = List.of("3 reads SELECT a || c FROM p => one+ second- third-");
+    int passage = 1;
+    while (new MigrationsTrial(1)
+        .strike(
+            Files.createDirectory(directory.resolve("at" + passage)),
+            List.of(before, during, after),
+            victim,
+            blow,
+            passage)) {
+      passage++;
+    }
+    assertThat(passage).isGreaterThan(3);
+  }
+
   @Test
   void migrationThatIsLargerThanAnEntry_arrives() throws Exception {
     String remark = "x".repeat(800_000);

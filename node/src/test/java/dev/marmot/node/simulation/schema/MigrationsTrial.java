@@ -28,12 +28,16 @@ final class MigrationsTrial {
   private static final int STEPS = 250;
   private static final int CALM_ROUNDS = 100;
 
+  /** Lower seeds are written down in tests, and keep their schedules. */
+  private static final long BACKFILLS_FROM = 1_000;
+
   private final Random random;
   private final SharedLogs logs = new SharedLogs();
   private final List<MigratingNode> nodes = new ArrayList<>();
   private final List<String> trace = new ArrayList<>();
   private final Map<Integer, String> places = new HashMap<>();
   private final boolean faults;
+  private final boolean backfills;
   private final Set<SchemaRule> leftOut;
   private int installs;
   private long now;
@@ -41,6 +45,7 @@ final class MigrationsTrial {
   MigrationsTrial(long seed, SchemaRule... leftOut) {
     this.leftOut = Set.of(leftOut);
     this.random = new Random(seed);
+    this.backfills = seed >= BACKFILLS_FROM;
     this.faults = random.nextInt(4) > 0;
   }
 
@@ -78,10 +83,52 @@ final class MigrationsTrial {
         place,
         () -> {
           rest();
-          for (String line : lines) {
-            play(line);
-          }
+          play(lines);
         });
+  }
+
+  /** What meets a node in the middle of its work. */
+  enum Blow {
+    KILL,
+    POWER_LOSS,
+    FAILED_CALL
+  }
+
+  /**
+   * Plays three schedules; during the second, a node is struck at a passage to or from its store.
+   *
+   * @return false when there were not as many passages
+   */
+  boolean strike(Path place, List<List<String>> schedules, int victim, Blow blow, int passage)
+      throws Exception {
+    boolean[] struck = {false};
+    run(
+        place,
+        () -> {
+          rest();
+          play(schedules.get(0));
+          MigratingNode node = nodes.get(victim - 1);
+          node.application.synced(); // what the application has committed must arrive
+          if (blow == Blow.FAILED_CALL) {
+            node.failAt(passage);
+          } else {
+            node.killAt(passage);
+          }
+          play(schedules.get(1));
+          struck[0] = node.wasStruck();
+          if (blow == Blow.POWER_LOSS) {
+            node.losePower();
+          }
+          rest();
+          play(schedules.get(2));
+        });
+    return struck[0];
+  }
+
+  private void play(List<String> lines) throws Exception {
+    for (String line : lines) {
+      play(line);
+    }
   }
 
   private void play(String line) throws Exception {
@@ -95,15 +142,17 @@ final class MigrationsTrial {
       case "runs" -> node.application.run(List.of(words[2].split("; ", -1)));
       case "looks" -> node.look();
       case "sends" -> {
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 20 && node.isUp(); i++) {
           now += 10;
           node.send(now);
           logs.commitAll(random);
         }
       }
       case "applies" -> {
-        node.deliver(Integer.MAX_VALUE);
-        node.apply();
+        if (node.isUp()) {
+          node.deliver(Integer.MAX_VALUE);
+          node.apply();
+        }
       }
       case "stops" -> node.kill();
       case "dies" -> node.killAt(Integer.parseInt(words[2]));
@@ -127,7 +176,8 @@ final class MigrationsTrial {
         SchemaPace pace =
             new SchemaPace(
                 Duration.ofMillis(25), id == 2 ? Duration.ZERO : Duration.ofHours(1), leftOut);
-        RandomApplication application = new RandomApplication(id, file, random, trace::add);
+        RandomApplication application =
+            new RandomApplication(id, file, random, backfills, trace::add);
         application.create();
         nodes.add(new MigratingNode(id, file, logs, clock, pace, application));
       }

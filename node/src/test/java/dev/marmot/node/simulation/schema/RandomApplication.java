@@ -33,6 +33,7 @@ final class RandomApplication implements AutoCloseable {
   private final Path file;
 
   private final RandomGenerator random;
+  private final boolean backfills;
   private final Consumer<String> trace;
   private Connection connection;
   private int keys;
@@ -49,14 +50,17 @@ final class RandomApplication implements AutoCloseable {
   private Set<Long> durableRemoved = Set.of();
 
   /**
+   * @param backfills whether it fills some of the columns that it adds
    * @param trace is told what is run
    */
-  RandomApplication(int node, Path file, RandomGenerator random, Consumer<String> trace)
+  RandomApplication(
+      int node, Path file, RandomGenerator random, boolean backfills, Consumer<String> trace)
       throws SQLException {
     this.node = node;
     this.file = file;
 
     this.random = random;
+    this.backfills = backfills;
     this.trace = trace;
     this.connection = connect();
   }
@@ -176,6 +180,14 @@ final class RandomApplication implements AutoCloseable {
     run(transaction);
   }
 
+  private void addColumn(String table, List<String> free) throws SQLException {
+    String rest = one(List.of("", " DEFAULT 7", " NOT NULL DEFAULT 'x'"));
+    String column = one(free);
+    String add = "ALTER TABLE %s ADD COLUMN %s %s%s".formatted(table, column, one(TYPES), rest);
+    String fill = "UPDATE %s SET %s=id+%d".formatted(table, column, node);
+    run(backfills && random.nextBoolean() ? List.of(add, fill) : List.of(add));
+  }
+
   boolean isMigrating() {
     return !begun.isEmpty();
   }
@@ -199,8 +211,7 @@ final class RandomApplication implements AutoCloseable {
     switch (random.nextInt(9)) {
       case 0, 1 -> {
         if (!free.isEmpty()) {
-          String rest = one(List.of("", " DEFAULT 7", " NOT NULL DEFAULT 'x'"));
-          run(List.of(alter + " ADD COLUMN " + one(free) + " " + one(TYPES) + rest));
+          addColumn(table, free);
         }
       }
       case 2 -> {
