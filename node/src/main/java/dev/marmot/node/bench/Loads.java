@@ -14,11 +14,11 @@ import java.util.stream.IntStream;
 
 /** Many rows at once, until every node has them. Stateless. */
 final class Loads {
-  private static final List<Integer> SIZES = List.of(1, 10, 100, 1000, 10_000);
+  static final List<Integer> SIZES = List.of(1, 10, 100, 1000, 10_000);
   private static final int USUAL = 1000;
 
   /** Transactions in a load of small ones: it would take minutes otherwise. */
-  private static final int MOST_TRANSACTIONS = 5000;
+  static final int MOST_TRANSACTIONS = 5000;
 
   private static final int MOST_UNSYNCED = 30_000;
   private static final int HOOK_TURNS = 5;
@@ -131,7 +131,7 @@ final class Loads {
     }
   }
 
-  private static double perSecond(int rows, long nanos) {
+  static double perSecond(int rows, long nanos) {
     return rows / (nanos / (double) TimeUnit.SECONDS.toNanos(1));
   }
 
@@ -158,7 +158,7 @@ final class Loads {
     return System.nanoTime() - begin;
   }
 
-  private static long write(LoadTable table, int writer, int size, int rows) {
+  static long write(LoadTable table, int writer, int size, int rows) {
     long first = table.newest(writer) + 1;
     for (int done = 0; done < rows; done += size) {
       table.insert(writer, first + done, Math.min(size, rows - done));

@@ -3,7 +3,9 @@ package dev.marmot.node.cli;
 import dev.marmot.node.bench.Bench;
 import dev.marmot.node.bench.BenchOptions;
 import dev.marmot.node.bench.BenchReport;
+import dev.marmot.node.bench.RunningBench;
 import dev.marmot.node.bench.Scenario;
+import dev.marmot.node.control.PaneClient;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -14,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -126,12 +129,22 @@ final class BenchCommand implements Callable<Integer> {
   @Option(names = "--tls", description = "With certificates and mutual TLS between the nodes.")
   private boolean tls;
 
+  @Option(
+      names = "--running",
+      description =
+          "Measure delay and bulk of the cluster of a node that runs on this machine. Makes the"
+              + " table marmot_bench_0 in its database, fills it at full speed, and drops it.")
+  private boolean running;
+
+  @Mixin private PaneOptions pane = new PaneOptions();
+
   BenchCommand(Environment environment) {
     this.environment = environment;
   }
 
   @Override
   public Integer call() throws Exception {
+    checkRunning();
     checkSizes();
     within("--seconds", seconds, 1, 3600);
     within("--compare", earlier.size(), 0, 2);
@@ -154,9 +167,34 @@ final class BenchCommand implements Callable<Integer> {
     List<BenchReport> all = new ArrayList<>();
     for (int run = 0; run < runs; run++) {
       clusters++;
-      all.add(new Bench(options(), environment.err()).run());
+      if (running) {
+        try (PaneClient node = pane.open(environment)) {
+          all.add(new RunningBench(node, options(), environment.err()).run());
+        }
+      } else {
+        all.add(new Bench(options(), environment.err()).run());
+      }
     }
     return BenchReport.median(all);
+  }
+
+  private void checkRunning() {
+    List<String> foreign =
+        running
+            ? List.of(
+                "--nodes", "--shards", "--tables", "--database-rows", "--sweep", "--dir", "--tls")
+            : List.of("--pane");
+    for (String option : foreign) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw new ParameterException(
+            spec.commandLine(),
+            option + (running ? ": not with --running" : ": only with --running"));
+      }
+    }
+    if (running && !RunningBench.measures(scenarios)) {
+      throw new ParameterException(
+          spec.commandLine(), "--running: measures only delay and bulk (got " + scenarios + ")");
+    }
   }
 
   private void checkSizes() {

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What it says of reports; measuring is tried by .ci/run. */
 class BenchCommandTest {
@@ -55,5 +57,20 @@ class BenchCommandTest {
             "             before   now  unit    times",
             "first start       -  3000  ms          -",
             "load              -  25.1  rows/s      -");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--running --nodes=2, --nodes: not with --running",
+    "--running restart, measures only delay and bulk",
+    "--pane=localhost:1, --pane: only with --running"
+  })
+  void whatDoesNotFitTheCluster_isRefused(String options, String why) {
+    StringWriter text = new StringWriter();
+    assertThat(
+            InProcess.marmot(
+                new PrintWriter(text, true), List.of(("bench " + options).split(" ", -1))))
+        .isEqualTo(2);
+    assertThat(text.toString()).contains(why);
   }
 }

@@ -85,12 +85,19 @@ class OperationsIT {
         for (Process writer : writers) {
           assertThat(Integer.parseInt(Tools.output(writer))).isPositive();
         }
+        bench(cluster);
         cluster.assertEqual(1, 2);
       } finally {
         writers.forEach(Process::destroy);
         writer3.destroy();
       }
     }
+  }
+
+  private static void bench(Cluster cluster) throws Exception {
+    assertThat(marmot(cluster, 1, "bench", "--running", "bulk", "--rows=1000").text())
+        .containsPattern("load in transactions of 1000 +[1-9]");
+    assertThat(Tools.sqlite(cluster.node(2).database(), ".tables")).doesNotContain("marmot_bench");
   }
 
   private static void moveSticks(Cluster cluster) throws Exception {

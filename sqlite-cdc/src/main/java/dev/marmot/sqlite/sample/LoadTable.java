@@ -22,6 +22,10 @@ public final class LoadTable implements AutoCloseable {
   /** More rows than any writer writes. */
   private static final long OF_EACH_WRITER = 1L << 40;
 
+  /** The tables are called so, with a number from 0 on. */
+  private static final String NAME = "marmot_bench_";
+
+  private static final String COLUMNS = "(id INTEGER PRIMARY KEY, n INTEGER, body TEXT)";
   private static final int TEXT = 1 << 16;
 
   private final Connection connection;
@@ -40,12 +44,14 @@ public final class LoadTable implements AutoCloseable {
             .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
             .toString();
     long tables =
-        Statements.number(connection, "SELECT count(*) FROM sqlite_schema WHERE name GLOB 'load*'");
+        Statements.number(
+            connection, "SELECT count(*) FROM sqlite_schema WHERE name GLOB '" + NAME + "[0-9]*'");
     for (int i = 0; i < tables; i++) {
       inserts.add(
-          connection.prepareStatement("INSERT INTO load" + i + "(id, n, body) VALUES(?, ?, ?)"));
+          connection.prepareStatement("INSERT INTO " + NAME + i + "(id, n, body) VALUES(?, ?, ?)"));
     }
-    this.newest = connection.prepareStatement("SELECT max(id) FROM load0 WHERE id > ? AND id < ?");
+    this.newest =
+        connection.prepareStatement("SELECT max(id) FROM " + NAME + "0 WHERE id > ? AND id < ?");
   }
 
   /**
@@ -59,15 +65,35 @@ public final class LoadTable implements AutoCloseable {
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA journal_mode=WAL");
       for (int i = 0; i < tables; i++) {
-        statement.execute(
-            "CREATE TABLE load" + i + "(id INTEGER PRIMARY KEY, n INTEGER, body TEXT)");
+        statement.execute("CREATE TABLE " + NAME + i + COLUMNS);
       }
       statement.execute(
-          "INSERT INTO load0 WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)"
+          "INSERT INTO "
+              + NAME
+              + "0 WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)"
               + " SELECT i, i, printf('%0100d', i) FROM c LIMIT "
               + rows);
     } catch (SQLException e) {
       throw new SampleShopException("create " + file, e);
+    }
+  }
+
+  /** Gives a file that is in use one table; fails when it has that already. */
+  public static void addTo(Path file) {
+    execute(file, "CREATE TABLE " + NAME + 0 + COLUMNS);
+  }
+
+  /** Drops what {@link #addTo} made. */
+  public static void removeFrom(Path file) {
+    execute(file, "DROP TABLE " + NAME + 0);
+  }
+
+  private static void execute(Path file, String sql) {
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      Statements.execute(connection, "PRAGMA busy_timeout=60000");
+      Statements.execute(connection, sql);
+    } catch (SQLException e) {
+      throw new SampleShopException("change the tables of " + file, e);
     }
   }
 
