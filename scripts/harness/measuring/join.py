@@ -64,7 +64,7 @@ def run(home, options):
         if len(rows) != 1:
             raise RuntimeError(f"the nodes differ: {rows}")
         report(f"join of a node without a file, {size:.0f} MiB, under load",
-               f"ready after {took:.1f} s; .backup and a copy take {base:.1f} s; ratio {took / base:.2f}", "<= 3",
-               took <= 3 * base)
+               f"ready after {took:.1f} s; .backup and a copy take {base:.1f} s; ratio {took / base:.2f}", "<= 2.5",
+               took <= 2.5 * base)
         report("applications' writes meanwhile", writers.told(), "worst <= 1 s", writers.slowest() <= 1)
         report("peak memory", ", ".join(f"{n.name} {n.memory('VmHWM'):.0f} MiB" for n in nodes))
