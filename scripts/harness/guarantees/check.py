@@ -54,7 +54,7 @@ Beside each node two applications write and one reads; what they saw is judged i
     made.add_argument("--report", metavar="NAME",
                       help="write pages of this name, in Markdown and HTML, and the history for Elle")
     made.add_argument("--plant", nargs="+", metavar="RULE",
-                      help="leave out each of these rules of the protocol in turn; exit code 0: each was missed")
+                      help="leave out each of these rules of the protocol in turn; exit code 0: each gap was found")
     made.add_argument("--lying-disk", action="store_true",
                       help="with power: syncing does nothing, so that anomalies are due")
     return made
@@ -261,7 +261,7 @@ def plant(chosen, home, rule):
     for attempt in range(4):
         kinds = Counter(anomaly.kind for anomaly in torture(chosen, f"{home}/{rule}-{attempt}", rule).anomalies)
         if kinds.keys() - NO_PROOF and not kinds.keys() & {"stuck", "failed"}:
-            print(f"{rule}: missed after {time.monotonic() - begin:.0f} s: {dict(kinds)}", flush=True)
+            print(f"without {rule}: found after {time.monotonic() - begin:.0f} s: {dict(kinds)}", flush=True)
             return
         chosen.seed += 1
     raise RuntimeError(f"nothing was found without {rule}, or the runs broke off")

@@ -21,7 +21,9 @@ CHANGES = {
     "a rebuild": """BEGIN; CREATE TABLE new_item(id INTEGER PRIMARY KEY, name TEXT NOT NULL, n REAL, city TEXT);
         INSERT INTO new_item SELECT id, name, n, city FROM item; DROP TABLE item;
         ALTER TABLE new_item RENAME TO item; CREATE INDEX item_name ON item(name); COMMIT""",
+    "DROP INDEX": "DROP INDEX item_name",
 }
+LEFT = "SELECT 1 FROM sqlite_schema WHERE name GLOB '__marmot_old_*'"
 RESTS = 0.010  # seconds between two writes
 LONGEST_WAIT = 1000  # milliseconds
 
@@ -59,6 +61,7 @@ def run(home, options):
                 wanted = _declared(files[0])
                 wait(lambda w=wanted: all(_declared(db) == w for db in files), name, 1800, 0.1)
                 took = time.perf_counter() - started
+                wait(lambda: not any(db.execute(LEFT).fetchone() for db in files), "old tables to go", 1800, 0.1)
             waits = sorted(seconds for node in nodes[1:] for seconds in writers.waits[node.number])
             report(f"{name}, {options.schema_rows} rows", f"made in {made:.1f} s, on all after {took:.1f} s")
             report("other applications' wait for the lock", times(waits), f"longest <= {LONGEST_WAIT} ms",

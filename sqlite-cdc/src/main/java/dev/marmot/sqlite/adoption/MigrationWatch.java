@@ -2,12 +2,14 @@ package dev.marmot.sqlite.adoption;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.adoption.Following.Followed;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.conversion.Preparation;
 import dev.marmot.sqlite.conversion.ReportingWriter;
+import dev.marmot.sqlite.db.Checkpoints;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -52,7 +54,7 @@ public final class MigrationWatch implements AutoCloseable {
   private final StoreOptions options;
   private final SchemaPace pace;
   private final RandomGenerator random = new SecureRandom();
-  private final ReportingWriter writer = new ReportingWriter(this::write);
+  private final ReportingWriter writer;
   private volatile KnownFile known;
   private @Nullable KnownFile uncommitted;
   private volatile boolean adopting;
@@ -77,7 +79,9 @@ public final class MigrationWatch implements AutoCloseable {
     Statements.trustRows(following);
     Optional<KnownFile> before = SchemaMemory.load(connection);
     this.known = before.isPresent() ? before.get() : SchemaMemory.begin(connection, options);
-    Preparation.clean(following, this::write, pace.longestLock());
+    this.writer = new ReportingWriter(this::write, Checkpoints.of(following, this::movePin));
+    Preparation.clean(following, writer, pace.longestLock());
+    writer.end();
     var unused = pin.renew(known.header());
     this.keeper = new PinKeeper(options.name(), pin, () -> known.header());
     if (!options.keeps(SchemaRule.PIN_IS_RENEWED)) {
@@ -210,17 +214,6 @@ public final class MigrationWatch implements AutoCloseable {
     return result;
   }
 
-  /** What is done to the file in a transaction. */
-  private interface Following {
-    KnownFile run(SchemaFollower file) throws SQLException;
-  }
-
-  private enum Followed {
-    NOT_YET,
-    ALONE,
-    WITH_ROWS
-  }
-
   private synchronized Followed tryToFollow(
       Following change, Beforehand prepared, Optional<MigrationRows> rows) throws SQLException {
     Waiting.lock(following, "change the schema");
@@ -300,6 +293,13 @@ public final class MigrationWatch implements AutoCloseable {
       known = uncommitted;
     }
     return !adopting && options.keeps(SchemaRule.PIN_IS_RENEWED) && look(true);
+  }
+
+  /** Moves the pin on without waiting for its keeper. */
+  public void movePin() {
+    if (!adopting && options.keeps(SchemaRule.PIN_IS_RENEWED)) {
+      PinKeeper.move(pin, known.header());
+    }
   }
 
   private synchronized boolean look(boolean wrote) throws SQLException {

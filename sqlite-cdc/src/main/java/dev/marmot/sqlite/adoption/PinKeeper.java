@@ -38,7 +38,7 @@ final class PinKeeper implements AutoCloseable {
             () -> move(pin, known.get()), PAUSE_MILLIS, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private static void move(Pin pin, Header known) {
+  static void move(Pin pin, Header known) {
     try {
       var unused = pin.renew(known);
     } catch (SQLException e) {

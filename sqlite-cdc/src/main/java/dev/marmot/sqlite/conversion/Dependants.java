@@ -58,7 +58,8 @@ final class Dependants {
       boolean stays =
           switch (object.kind()) {
             case TRIGGER -> !otherTriggers.contains(object.table());
-            case INDEX -> to.objects().stream().anyMatch(other -> sameIndex(object, other));
+            case INDEX ->
+                to.objects().stream().anyMatch(other -> sameIndex(from, object, to, other));
             default -> to.objects().contains(object);
           };
       if (!stays) {
@@ -90,7 +91,8 @@ final class Dependants {
         .toList();
   }
 
-  private boolean sameIndex(SchemaObject index, SchemaObject other) {
+  /** Whether an index keeps its entries, whatever its table and columns are called then. */
+  static boolean sameIndex(FileSchema from, SchemaObject index, FileSchema to, SchemaObject other) {
     MigratedTable before = from.tables().get(index.table());
     MigratedTable after = to.tables().get(index.table());
     return other.is(Kind.INDEX, index.name())

@@ -45,11 +45,21 @@ public final class LockEstimate {
     if (table != null && TablePlan.of(from, to, table) == TablePlan.REBUILD) {
       row = COPIED_ROW.plus(INDEXED_ROW.multipliedBy(indexes.size()));
     } else if (table != null) {
-      List<String> before = indexes(from, old.id()).stream().map(SchemaObject::name).toList();
-      long added = indexes.stream().filter(index -> !before.contains(index.name())).count();
+      int added = indexes.size() - kept(from, to, old.id()).size();
       row = INDEXED_ROW.multipliedBy(added);
     }
     return row.isZero() ? row : row.multipliedBy(rows(connection, old));
+  }
+
+  /**
+   * The indexes of a table, as they were, that are neither dropped nor made anew by the same name.
+   */
+  static List<SchemaObject> kept(FileSchema from, FileSchema to, long table) {
+    List<SchemaObject> after = indexes(to, table);
+    return indexes(from, table).stream()
+        .filter(
+            index -> after.stream().anyMatch(other -> Dependants.sameIndex(from, index, to, other)))
+        .toList();
   }
 
   static List<SchemaObject> indexes(FileSchema schema, long table) {

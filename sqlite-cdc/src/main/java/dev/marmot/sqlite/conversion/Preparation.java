@@ -85,7 +85,15 @@ public final class Preparation {
           tables.add(prepared);
         }
       }
-      locked = done ? locked : locked.plus(estimate);
+      if (!done) {
+        locked = locked.plus(estimate);
+        List<SchemaObject> kept = LockEstimate.kept(from, to, old.id());
+        for (SchemaObject index : LockEstimate.indexes(from, old.id())) {
+          if (!kept.contains(index)) {
+            readAhead(connection, index.name());
+          }
+        }
+      }
     }
     return new Preparation(connection, from, tables, dropped, locked);
   }
@@ -182,6 +190,7 @@ public final class Preparation {
                 .toList();
     for (SchemaRow index : left) {
       if (index.type().equals("index") && !index.sql().isEmpty()) {
+        readAhead(connection, index.name());
         drop(connection, writer, index);
       }
     }
@@ -190,6 +199,18 @@ public final class Preparation {
         empty(connection, writer, table, most);
         drop(connection, writer, table);
       }
+    }
+  }
+
+  /**
+   * SQLite drops an index in one piece, and reads each of its pages for that. They are fetched from
+   * the disk before the lock is taken (sqlite.org/dbstat.html).
+   */
+  private static void readAhead(Connection connection, String index) throws SQLException {
+    // In main, a table of the application's could have this name.
+    try (Query pages =
+        new Query(connection, "SELECT pageno FROM temp.dbstat('main',1) WHERE name=?1")) {
+      var unused = pages.bind(1, index).number(0);
     }
   }
 
@@ -223,7 +244,7 @@ public final class Preparation {
             connection,
             "DELETE FROM main.%1$s WHERE (%2$s) IN (SELECT %2$s FROM main.%1$s LIMIT ?1)"
                 .formatted(Sql.quote(table.name()), identity))) {
-      StepSize steps = new StepSize(FIRST_ROWS, most);
+      StepSize steps = new StepSize(writer, FIRST_ROWS, most);
       long all =
           Statements.number(connection, "SELECT count(*) FROM main." + Sql.quote(table.name()));
       int removed = 1;

@@ -89,14 +89,14 @@ final class PreparedTable {
   boolean fill(SchemaWriter writer, Duration most) throws SQLException {
     List<LateIndex> late = new ArrayList<>();
     RowCopy rows = writer.write("prepare table " + to.name(), () -> create(late));
-    StepSize steps = new StepSize(FIRST_ROWS, most);
+    StepSize steps = new StepSize(writer, FIRST_ROWS, most);
     copy(rows, steps, writer);
     for (LateIndex index : late) {
       // The others have no entries meanwhile: they would be written again in this one's order.
       show(writer, late, other -> other.equals(index) ? index.growing() : other.empty());
       index.fill(
           connection,
-          new StepSize(FIRST_ROWS, most),
+          new StepSize(writer, FIRST_ROWS, most),
           writer,
           "fill an index of table " + to.name());
     }

@@ -1,15 +1,21 @@
 package dev.marmot.sqlite.conversion;
 
+import dev.marmot.sqlite.db.Checkpoints;
 import dev.marmot.sqlite.db.Waiting;
 import java.sql.SQLException;
 import java.util.Locale;
 
-/** Keeps for operators how far a long conversion is. Thread-safe, if the other writer is. */
+/**
+ * Keeps for operators how far a long conversion is, and its write-ahead log short. Confined to the
+ * applier's thread, but for {@link #now}.
+ */
 public final class ReportingWriter implements SchemaWriter {
   private final SchemaWriter writer;
+  private final Checkpoints checkpoints;
   private volatile String now = "";
 
-  public ReportingWriter(SchemaWriter writer) {
+  public ReportingWriter(SchemaWriter writer, Checkpoints checkpoints) {
+    this.checkpoints = checkpoints;
     this.writer = writer;
   }
 
@@ -21,6 +27,11 @@ public final class ReportingWriter implements SchemaWriter {
   @Override
   public void progress(String what, long done, long all) {
     now = String.format(Locale.ROOT, "%s: %,d of %,d rows", what, Math.min(done, all), all);
+  }
+
+  @Override
+  public void stepped() throws SQLException {
+    checkpoints.run();
   }
 
   /** What is done now, as in "fill table t: 2,000 of 10,000 rows"; empty when nothing is. */

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.migration.SchemaObject.Kind;
 import dev.marmot.sqlite.migration.TableText;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.SqlTokens;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -116,9 +115,7 @@ public final class SchemaConversion {
       moveAway(old);
     }
     rename(renamed);
-    for (MigratedTable table : renamed) {
-      addColumns(table);
-    }
+
     for (MigratedTable table : created) {
       Statements.execute(connection, plain(table).sql());
     }
@@ -165,7 +162,11 @@ public final class SchemaConversion {
         connection, "ALTER TABLE main." + Sql.quote(table.name()) + " RENAME TO " + away(table));
   }
 
-  /** Gives tables and their columns other names, all at once, so that they may change places. */
+  /**
+   * Gives tables and their columns other names, all at once, so that they may change places.
+   * Columns behind the old ones come with the text: ALTER TABLE would read all rows of a STRICT
+   * table for them.
+   */
   private void rename(List<MigratedTable> tables) throws SQLException {
     Map<String, MigratedTable> byOldName = new HashMap<>();
     for (MigratedTable table : tables) {
@@ -183,7 +184,7 @@ public final class SchemaConversion {
 
   private SchemaRow renamed(SchemaRow row, MigratedTable table) {
     if (row.type().equals("table")) {
-      String sql = plain(table).withFirst(columns(old(table)));
+      String sql = plain(table).sql();
       return new SchemaRow(row.place(), row.type(), table.name(), table.name(), sql);
     }
     if (row.sql().isEmpty()) {
@@ -200,22 +201,6 @@ public final class SchemaConversion {
 
   private MigratedTable old(MigratedTable table) {
     return Objects.requireNonNull(from.tables().get(table.id()));
-  }
-
-  private static int columns(MigratedTable table) {
-    return TableText.parse(table.sql()).columns().size();
-  }
-
-  /** Adds the columns that come behind the old ones, which writes no row. */
-  private void addColumns(MigratedTable table) throws SQLException {
-    TableText text = plain(table);
-    for (TableText.Definition column :
-        text.columns().subList(columns(old(table)), text.columns().size())) {
-      Statements.execute(
-          connection,
-          "ALTER TABLE main.%s ADD COLUMN %s"
-              .formatted(Sql.quote(table.name()), SqlTokens.text(text.sql(), column.tokens())));
-    }
   }
 
   /**

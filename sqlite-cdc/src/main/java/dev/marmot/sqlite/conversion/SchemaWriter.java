@@ -22,4 +22,7 @@ public interface SchemaWriter {
    * @param all rows that it is about, nearly
    */
   default void progress(String what, long done, long all) {}
+
+  /** Is told that one of many short transactions is committed. */
+  default void stepped() throws SQLException {}
 }

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.conversion;
 
 import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -16,6 +15,7 @@ final class StepSize {
   /** Usual transactions of applications fit in between. */
   private static final long SHORT_NANOS = Duration.ofMillis(50).toNanos();
 
+  private final SchemaWriter writer;
   private final long wanted;
   private int rows;
   private long begin;
@@ -24,7 +24,8 @@ final class StepSize {
    * @param rows at first
    * @param most no transaction is to take longer
    */
-  StepSize(int rows, Duration most) {
+  StepSize(SchemaWriter writer, int rows, Duration most) {
+    this.writer = writer;
     this.rows = rows;
     this.wanted = Math.min(SHORT_NANOS, most.toNanos());
   }
@@ -46,8 +47,7 @@ final class StepSize {
             });
     long took = Math.max(1, System.nanoTime() - begin);
     rows = (int) Math.max(1, Math.min(2L * rows, rows * wanted / took));
-    // The applier's connection makes none by itself.
-    Statements.execute(connection, "PRAGMA main.wal_checkpoint(PASSIVE)");
+    writer.stepped();
     try {
       TimeUnit.NANOSECONDS.sleep(Math.min(took, wanted));
     } catch (InterruptedException e) {

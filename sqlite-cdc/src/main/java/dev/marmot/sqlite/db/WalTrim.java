@@ -5,19 +5,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Cuts back a WAL that a long reader or a large transaction left behind: SQLite uses it again from
  * its start but never makes it smaller. Confined to the applier thread.
  *
- * <p>First a PASSIVE checkpoint, which disturbs nobody. Only when that copied everything, TRUNCATE,
- * which then has nothing left to copy and holds the write lock for an instant; it does not wait for
- * readers.
+ * <p>SQLite cuts under the write lock, and a file system may take seconds to free a gigabyte. So a
+ * very large log goes piece by piece.
  */
 public final class WalTrim {
   public static final long MOST_BYTES = 32 << 20;
+  private static final long PIECE_BYTES = 64 << 20;
   private static final long EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Connection connection;
@@ -27,40 +26,40 @@ public final class WalTrim {
 
   /**
    * @param connection outside a transaction whenever {@link #run} is called
+   * @param moveReader as for {@link Checkpoints#of}
    */
-  public WalTrim(Connection connection, Path wal) throws SQLException {
+  public WalTrim(Connection connection, Path wal, Runnable moveReader) throws SQLException {
     this.connection = connection;
-    this.checkpoints = Checkpoints.of(connection);
+    this.checkpoints = Checkpoints.of(connection, moveReader);
     this.wal = wal;
   }
 
   /** Call after each commit. Does no more than the usual checkpoints while the WAL is small. */
-  public void run(long busyMillis) throws SQLException {
+  public void run() throws SQLException {
     checkpoints.run();
     if (System.nanoTime() - notBefore < 0 || size() <= MOST_BYTES) {
       return;
     }
     notBefore = System.nanoTime() + EVERY_NANOS;
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("PRAGMA busy_timeout=0");
-      try {
-        if (allCopied(statement, "PASSIVE")) {
-          var unused = allCopied(statement, "TRUNCATE");
-        }
-      } finally {
-        statement.execute("PRAGMA busy_timeout=" + busyMillis);
-      }
+    if (checkpoints.copyAll()) {
+      long rest = size() - PIECE_BYTES;
+      var unused =
+          rest > 0 ? checkpoints.unlessBusy(() -> cutTo(rest)) : checkpoints.locked("TRUNCATE");
     }
   }
 
-  private static boolean allCopied(Statement statement, String mode) throws SQLException {
-    try (var row = statement.executeQuery("PRAGMA main.wal_checkpoint(" + mode + ")")) {
-      return row.next() && row.getInt(1) == 0 && row.getInt(2) == row.getInt(3);
-    } catch (SQLException e) {
-      if (SqliteError.isBusy(e)) {
-        return false; // somebody else is at it; there is a next time
-      }
-      throw e;
+  /** The limit is kept by the commit that starts the log anew: here one that changes nothing. */
+  private boolean cutTo(long bytes) throws SQLException {
+    Statements.execute(connection, "BEGIN IMMEDIATE");
+    try {
+      Statements.execute(connection, "PRAGMA main.journal_size_limit=" + bytes);
+      long same = Statements.number(connection, "PRAGMA main.user_version");
+      Statements.execute(connection, "PRAGMA main.user_version=" + same);
+      Statements.execute(connection, "COMMIT");
+      return true;
+    } finally {
+      Waiting.undo(connection);
+      Statements.execute(connection, "PRAGMA main.journal_size_limit=-1");
     }
   }
 

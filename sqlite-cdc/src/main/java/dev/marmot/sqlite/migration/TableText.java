@@ -197,12 +197,6 @@ public record TableText(
         .findFirst();
   }
 
-  /** The same table with only its first columns. */
-  public String withFirst(int number) {
-    return sql.substring(0, columns.get(number - 1).end())
-        + sql.substring(columns.get(columns.size() - 1).end());
-  }
-
   /** The same table with more columns behind the last one, as ALTER TABLE ADD COLUMN writes it. */
   String with(List<String> definitions) {
     int end = columns.get(columns.size() - 1).end();

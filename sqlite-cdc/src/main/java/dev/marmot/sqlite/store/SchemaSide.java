@@ -34,6 +34,11 @@ record SchemaSide(WriteSide write, Optional<MigrationWatch> watch) implements Au
     }
   }
 
+  /** Lets the pin move on now, so that it is not in the way of a checkpoint. */
+  void movePin() {
+    watch.ifPresent(MigrationWatch::movePin);
+  }
+
   void follow(OrderedSchema changes, Optional<Runnable> rows) {
     if (!watch
         .orElseThrow()

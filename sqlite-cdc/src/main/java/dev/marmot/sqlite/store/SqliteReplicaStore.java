@@ -77,7 +77,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
     this.wal = database.resolveSibling(database.getFileName() + "-wal");
     this.sides = sides;
     this.walSync = new WalSync(wal);
-    this.walTrim = new WalTrim(sides.write().connection(), wal);
+    this.walTrim = new WalTrim(sides.write().connection(), wal, sides.schema()::movePin);
     this.kept = new KeptView(sides.status(), sides.capture());
   }
 
@@ -157,7 +157,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
     sides.memory().state(now);
     try {
       sides.schema().wrote();
-      walTrim.run(LOCK_WAIT.toMillis());
+      walTrim.run();
     } catch (SQLException e) {
       log.atWarn().setCause(e).log("file not looked after"); // everything is committed all the same
     }

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.sqlite.ProgressHandler;
 
 /** A file with hooks and rows that gets the schema of an author elsewhere. Confined to its test. */
 final class ConvertedFile implements AutoCloseable, RowsWithoutRoom {
@@ -32,6 +33,10 @@ final class ConvertedFile implements AutoCloseable, RowsWithoutRoom {
   final SchemaAuthor author;
   final List<String> removed = new ArrayList<>();
   final List<String> pending = new ArrayList<>();
+
+  /** Of SQLite's virtual machine, in the transactions of the conversions; nearly. */
+  long lockedInstructions;
+
   private final Hooks hooks = new Hooks(new SchemaReader());
   private FileSchema schema;
   private String writes = "";
@@ -86,6 +91,16 @@ final class ConvertedFile implements AutoCloseable, RowsWithoutRoom {
     Preparation prepared = Preparation.run(connection, this::write, schema, to, most);
     execute(writes);
     Statements.execute(connection, "BEGIN IMMEDIATE");
+    ProgressHandler.setHandler(
+        connection,
+        100,
+        new ProgressHandler() {
+          @Override
+          protected int progress() {
+            lockedInstructions += 100;
+            return 0;
+          }
+        });
     boolean done = false;
     try {
       FileSchema now = prepared.takeOver();
@@ -93,6 +108,7 @@ final class ConvertedFile implements AutoCloseable, RowsWithoutRoom {
       Statements.execute(connection, "COMMIT");
       done = true;
     } finally {
+      ProgressHandler.clearHandler(connection);
       if (!done) {
         Statements.execute(connection, "ROLLBACK");
       }

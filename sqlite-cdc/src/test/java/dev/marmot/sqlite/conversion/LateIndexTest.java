@@ -3,6 +3,7 @@ package dev.marmot.sqlite.conversion;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.sqlite.db.Checkpoints;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -119,11 +120,12 @@ class LateIndexTest {
   private static final class Writer implements SchemaWriter {
     private final Connection connection;
     private final int interrupting;
-    private final ReportingWriter report = new ReportingWriter(this);
+    private final ReportingWriter report;
     private final List<String> told = new ArrayList<>();
     private int writes;
 
-    Writer(Connection connection, int interrupting) {
+    Writer(Connection connection, int interrupting) throws SQLException {
+      this.report = new ReportingWriter(this, Checkpoints.of(connection, () -> {}));
       this.connection = connection;
       this.interrupting = interrupting;
     }
