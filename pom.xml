@@ -452,8 +452,10 @@
                   <ignoreClasses>
                     <ignoreClass>org.jspecify.*</ignoreClass>
                     <ignoreClass>android.annotation.*</ignoreClass>
-                    <!-- Ours takes the place of the one of Ratis, on purpose: see there. -->
+                    <!-- Ours take the place of those of Ratis, on purpose: see there. -->
                     <ignoreClass>org.apache.ratis.util.AtomicFileOutputStream</ignoreClass>
+                    <ignoreClass>org.apache.ratis.util.AwaitForSignal</ignoreClass>
+                    <ignoreClass>org.apache.ratis.util.AwaitToRun</ignoreClass>
                   </ignoreClasses>
                   <scopes>
                     <scope>compile</scope>

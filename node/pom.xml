@@ -269,8 +269,10 @@
                 <filter>
                   <artifact>org.apache.ratis:ratis-common</artifact>
                   <excludes>
-                    <!-- raft-core has another one. -->
+                    <!-- raft-core has others. -->
                     <exclude>org/apache/ratis/util/AtomicFileOutputStream.class</exclude>
+                    <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
+                    <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>
                   </excludes>
                 </filter>
                 <filter>
