@@ -16,6 +16,12 @@ public interface ApplyTransaction extends AutoCloseable {
   /** The row that the image is for, by this node's schema. */
   ReplicaRow row(RowImage image);
 
+  /**
+   * These rows are about to be {@linkplain ReplicaRow#write written}, whatever becomes of the
+   * others, and their images say that they are new. A store may write them now, together.
+   */
+  default void writeAhead(List<ReplicaRow> rows) {}
+
   /** The image under another key, where that is one integer. */
   RowImage under(RowImage image, long key);
 

@@ -43,22 +43,47 @@ final class RowSql {
     if (table.keyKind() == KeyKind.DECLARED) {
       columns.add(table.rowidName().orElseThrow());
     }
-    return insert(table, columns, parameters);
+    return insert(table, columns, 1, parameters, "ABORT");
   }
 
-  private static String insert(TableSchema table, List<String> columns, Parameters parameters) {
-    // OR ABORT: a conflict clause in the schema could drop the row silently, see
+  /**
+   * Writes rows, but none under whose key another stands. For ABORT, SQLite keeps a copy of each
+   * page that a statement with triggers changes, which doubles its cost; FAIL undoes nothing
+   * (sqlite.org/lang_conflict.html). So this is only for tables without triggers of the
+   * application: there, a row that is refused has not been written yet.
+   *
+   * @param columns those of the key, then those that the image gives
+   */
+  static String insertNew(
+      TableSchema table, List<String> columns, int rows, Parameters parameters) {
+    return insert(table, columns, rows, parameters, "FAIL") + onKey(table) + "DO NOTHING";
+  }
+
+  private static String onKey(TableSchema table) {
+    return " ON CONFLICT(" + quoteAll(RowReader.keyNames(table)) + ") ";
+  }
+
+  private static String insert(
+      TableSchema table, List<String> columns, int rows, Parameters parameters, String otherwise) {
+    // Without OR, a conflict clause in the schema could drop the row silently, see
     // docs/internals/sqlite.md#conflict-clauses-in-the-schema.
     // The alias: a table may itself be called "excluded".
-    return "INSERT OR ABORT INTO main."
+    return "INSERT OR "
+        + otherwise
+        + " INTO main."
         + Sql.quote(table.name())
         + " AS __marmot_row("
         + quoteAll(columns)
-        + ") VALUES("
-        + IntStream.rangeClosed(1, columns.size())
-            .mapToObj(parameters::at)
-            .collect(Collectors.joining(","))
-        + ")";
+        + ") VALUES"
+        + IntStream.range(0, rows)
+            .mapToObj(row -> values(row * columns.size(), columns.size(), parameters))
+            .collect(Collectors.joining(","));
+  }
+
+  private static String values(int before, int count, Parameters parameters) {
+    return IntStream.rangeClosed(before + 1, before + count)
+        .mapToObj(parameters::at)
+        .collect(Collectors.joining(",", "(", ")"));
   }
 
   private static String quoteAll(List<String> names) {
@@ -74,10 +99,9 @@ final class RowSql {
     boolean rowid = table.keyKind() == KeyKind.ROWID || table.keyKind() == KeyKind.ROWID_ALIAS;
     // A key that is equal need not be identical ('A' and 'a', 1 and 1.0), so it is set, too.
     List<String> set = rowid && columns.size() > 1 ? columns.subList(1, columns.size()) : columns;
-    return insert(table, columns, parameters)
-        + " ON CONFLICT("
-        + quoteAll(RowReader.keyNames(table))
-        + ") DO UPDATE SET "
+    return insert(table, columns, 1, parameters, "ABORT")
+        + onKey(table)
+        + "DO UPDATE SET "
         + set.stream()
             .map(c -> Sql.quote(c) + "=excluded." + Sql.quote(c))
             .collect(Collectors.joining(","));

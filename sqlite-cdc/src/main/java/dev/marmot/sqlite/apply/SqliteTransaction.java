@@ -78,6 +78,13 @@ public final class SqliteTransaction implements ApplyTransaction {
     return table == null ? new RowWithoutTable(rows, image) : TableRow.of(rows, table, image);
   }
 
+  @Override
+  public void writeAhead(List<ReplicaRow> fresh) {
+    if (side.watcher() == null) { // else each row is read before it is written
+      open.run("insert rows", () -> NewRows.insert(fresh));
+    }
+  }
+
   /** Identity of the image's row by this node's schema. */
   public RowKey key(RowImage image) {
     return find(image).key();

@@ -27,6 +27,7 @@ final class TableRow extends SqliteRow {
 
   private final TableWriter table;
   private final @Nullable List<SqliteValue> values;
+  private boolean writtenAhead;
 
   /**
    * @param values of the key's columns; null when the image does not carry them all, so that this
@@ -137,8 +138,22 @@ final class TableRow extends SqliteRow {
         && !table.unique().change(image(), known.get());
   }
 
+  TableWriter table() {
+    return table;
+  }
+
+  /** Its image was written together with others. */
+  void inserted() {
+    in.read().forget(key());
+    writtenAhead = true;
+  }
+
   @Override
   public WriteResult write() {
+    if (writtenAhead) {
+      writtenAhead = false;
+      return WriteResult.Stored.STORED;
+    }
     if (image().tombstone()) {
       delete();
       return WriteResult.Stored.STORED;

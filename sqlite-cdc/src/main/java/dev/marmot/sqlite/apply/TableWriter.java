@@ -212,6 +212,32 @@ public final class TableWriter implements AutoCloseable {
     return new WriteResult.Refused(refusal.get());
   }
 
+  /** How many values a row has. */
+  int width() {
+    return RowReader.keyArity(schema) + schema.columns().size();
+  }
+
+  /**
+   * Stores images under whose keys nothing stands, as many as {@link NewRows} gathers.
+   *
+   * @return false when not all are stored. Some may be: each has to be {@linkplain #write written}
+   */
+  boolean insertAll(List<RowImage> images) throws SQLException {
+    TableShape first = images.get(0).shape();
+    if (!schema.userTriggers().isEmpty() || mappings.of(first).problem().isPresent()) {
+      return false;
+    }
+    Upsert upsert = upserts.of(first);
+    List<SqliteValue> values = new ArrayList<>(images.size() * width());
+    for (RowImage image : images) {
+      if (!image.shape().equals(first) || image.key().contains(SqliteValue.Null.NULL)) {
+        return false;
+      }
+      values.addAll(upsert.given(image));
+    }
+    return tried(upsert.several, values, images.size()).isEmpty();
+  }
+
   /** A row that made room stays what it was. Where something else stands now, it cannot. */
   void putBack(StoredRow row) throws SQLException {
     var unused = tryInsert(full(row.key(), row.values(), row));
@@ -220,19 +246,24 @@ public final class TableWriter implements AutoCloseable {
   /** Why the row cannot be stored; empty when it is. */
   private Optional<String> upsert(RowImage image) throws SQLException {
     Upsert upsert = upserts.of(image.shape());
-    return tried(upsert.query, upsert.given(image));
+    List<SqliteValue> row = upsert.given(image);
+    boolean probablyNew = image.inserted() && schema.userTriggers().isEmpty();
+    return probablyNew && tried(upsert.fresh, row, 1).isEmpty()
+        ? Optional.empty()
+        : tried(upsert.query, row, 1);
   }
 
   private Optional<String> tryInsert(List<SqliteValue> row) throws SQLException {
-    return tried(insertWithRowid, row);
+    return tried(insertWithRowid, row, 1);
   }
 
-  private Optional<String> tried(CastQuery query, List<SqliteValue> values) throws SQLException {
+  private Optional<String> tried(CastQuery query, List<SqliteValue> values, int rows)
+      throws SQLException {
     try {
       int changed = update(query, values);
-      return changed == 1
+      return changed == rows
           ? Optional.empty()
-          : Optional.of("the write changed " + changed + " rows instead of one");
+          : Optional.of("the write changed " + changed + " rows instead of " + rows);
     } catch (SQLException e) {
       if (SqliteError.refusesRow(e)) {
         return Optional.of(SqliteError.reason(e));
@@ -287,6 +318,8 @@ public final class TableWriter implements AutoCloseable {
     unique.close();
     for (Upsert upsert : upserts.all()) {
       upsert.query.close();
+      upsert.fresh.close();
+      upsert.several.close();
     }
   }
 
@@ -296,6 +329,12 @@ public final class TableWriter implements AutoCloseable {
     private final int[] columns;
     private final CastQuery query;
 
+    /** Takes half as long where nothing stands there, and does nothing otherwise. */
+    private final CastQuery fresh;
+
+    /** The same for as many rows as {@link NewRows} gathers. */
+    private final CastQuery several;
+
     private Upsert(TableShape imageShape) {
       mapping = mappings.of(imageShape);
       columns = IntStream.range(0, schema.columns().size()).filter(mapping::gives).toArray();
@@ -304,6 +343,9 @@ public final class TableWriter implements AutoCloseable {
         names.add(schema.columns().get(column));
       }
       query = new CastQuery(connection, p -> RowSql.upsert(schema, names, p));
+      fresh = new CastQuery(connection, p -> RowSql.insertNew(schema, names, 1, p));
+      int rows = NewRows.together(width());
+      several = new CastQuery(connection, p -> RowSql.insertNew(schema, names, rows, p));
     }
 
     private List<SqliteValue> given(RowImage image) {
