@@ -1,4 +1,4 @@
-"""How long replication pauses when the leader of a log falls silent: nobody is told, no connection is closed."""
+"""How long replication pauses when the leader of a log falls silent, or is killed: nobody is told."""
 import contextlib
 import os
 import statistics
@@ -10,6 +10,7 @@ from ..network import CabledNode, ip, isolate
 from ..node import wait
 from . import report
 
+FAULTS = ("process killed", "process hangs", "cable cut", "power off")
 TARGET = 2.0
 ON_THE_WAY = 0.4  # seconds
 
@@ -18,13 +19,13 @@ class FailingNode(CabledNode):
     """A node that can fall silent."""
 
     def silence(self, fault):
-        """Nobody hears from the node any more, and no connection is closed."""
+        """Nobody hears from the node any more; only when its process is killed are its connections closed."""
         if fault == "process hangs":
             self.pause()
-        else:
+        elif fault != "process killed":
             ip("link", "set", self.plug, "down")
-        if fault == "power off":
-            self.kill()  # behind the cut cable: nobody sees a connection close
+        if fault in ("power off", "process killed"):
+            self.kill()
 
     def back(self, fault):
         """Ends what `silence` began."""
@@ -32,7 +33,7 @@ class FailingNode(CabledNode):
             self.resume()
         else:
             ip("link", "set", self.plug, "up")
-        if fault == "power off":
+        if fault in ("power off", "process killed"):
             self.start()
 
 
@@ -124,7 +125,7 @@ def run(home, options):
         cluster = Cluster(nodes)
         cluster.start()
         written = 0
-        gaps = {(fault, log): [] for fault in ("process hangs", "cable cut", "power off") for log in (0, 1)}
+        gaps = {(fault, log): [] for fault in FAULTS for log in (0, 1)}
         for _ in range(options.rounds):
             for (fault, log), found in gaps.items():
                 gap, written = measure(cluster, fault, log, written)

@@ -9,7 +9,6 @@ import java.util.Set;
  * @param leader empty when unknown
  * @param committed highest index known to be committed here, -1 when none
  * @param floor where this node's copy begins
- * @param bytes of this node's copy on disk
  * @param voters members whose majority commits, as this node knows
  * @param listeners members that get everything and do not count
  * @param active whether it gets new entries; false for a shard that is retired
@@ -21,7 +20,6 @@ public record LogStatus(
     long term,
     long committed,
     Floor floor,
-    long bytes,
     Set<NodeId> voters,
     Set<NodeId> listeners,
     boolean active,

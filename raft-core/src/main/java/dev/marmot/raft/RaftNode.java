@@ -30,6 +30,9 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
   /** The order log first, then the shards; empty before the start. */
   List<LogStatus> status();
 
+  /** How large this node's copy of one of those logs is on the disk, which it asks. */
+  long bytes(LogId log);
+
   /** Why this node has closed its logs until the disk has room again; empty while they are open. */
   default Optional<String> shortage() {
     return Optional.empty();

@@ -12,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.ServerPool;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
@@ -36,6 +37,7 @@ final class LeaderMessages implements RaftTransport.Followers {
     LogStateMachine machine = copy == null ? null : copy.machine();
     if (copy != null) {
       note(copy, message);
+      copies.division(copy.log()).ifPresent(ServerPool::bypass);
     }
     AppendEntriesRequestProto request = corrected(message);
     if (machine == null || request.getEntriesCount() == 0) {
@@ -47,6 +49,11 @@ final class LeaderMessages implements RaftTransport.Followers {
             request,
             () -> server.appendEntriesAsync(request),
             () -> server.getDivision(group).getRaftLog().getFlushIndex());
+  }
+
+  @Override
+  public void hungUp(NodeId member) {
+    copies.hungUp(member);
   }
 
   private static void note(LogCopy copy, AppendEntriesRequestProto message) {

@@ -187,7 +187,6 @@ final class LocalLogs {
         copies.division(log).map(it -> it.getInfo().getCurrentTerm()).orElse(0L),
         copy.committed(),
         copy.floor().floor(),
-        copy.floor().bytes(),
         members.voters(log),
         members.listeners(log),
         active,

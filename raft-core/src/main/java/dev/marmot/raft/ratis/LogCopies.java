@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,7 @@ final class LogCopies {
   private final ScheduledExecutorService worker;
   private final Map<LogId, LogCopy> copies = new ConcurrentSkipListMap<>();
   private volatile BiConsumer<LogId, NodeId> onLeader = (log, leader) -> {};
+  private volatile Consumer<NodeId> onHangUp = member -> {};
   private volatile @Nullable RaftServer server;
 
   LogCopies(
@@ -74,6 +76,15 @@ final class LogCopies {
   /** Ratis names a leader. */
   void leads(LogId log, NodeId leader) {
     onLeader.accept(log, leader);
+  }
+
+  /** Sets who is told when a member has closed its connection; it must not wait. */
+  void onHangUp(Consumer<NodeId> watcher) {
+    onHangUp = watcher;
+  }
+
+  void hungUp(NodeId member) {
+    onHangUp.accept(member);
   }
 
   NodeId self() {

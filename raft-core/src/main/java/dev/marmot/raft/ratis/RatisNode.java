@@ -201,6 +201,12 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public long bytes(LogId log) {
+    Running now = running;
+    return now == null ? 0 : now.logs().floor(log).bytes();
+  }
+
+  @Override
   public Optional<String> shortage() {
     return room.shortage();
   }

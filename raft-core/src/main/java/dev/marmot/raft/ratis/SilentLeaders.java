@@ -1,10 +1,18 @@
 package dev.marmot.raft.ratis;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.ratis.disk.RaftNames;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
@@ -20,17 +28,25 @@ import org.slf4j.event.Level;
  * <p>Ratis (3.3.0) sleeps for a whole time-out, looks only then whether the leader was silent all
  * the time, and if not sleeps for another one. So it notices a silent leader after one to two
  * time-outs, by chance, and shorter time-outs would cost leaders that are only slow for a moment.
- * Here the followers look all the time, and stand one after the other, so that they do not take
- * votes from each other. Ratis' own timers go on below this.
+ * Here the followers look in time, and stand one after the other, so that they do not take votes
+ * from each other. Ratis' own timers go on below this.
+ *
+ * <p>When a process ends, its system closes its connections. Then the followers do not wait. Where
+ * only one of them has lost its connection, the others refuse it, and the leader stays.
  */
 final class SilentLeaders {
   private static final Logger logger = LoggerFactory.getLogger(SilentLeaders.class);
-  private static final long EVERY_MILLIS = 50;
+  private static final long LATE_MILLIS = 200;
 
   private final LogCopies copies;
   private final Members members;
   private final ScheduledExecutorService thread;
-  private long looked;
+
+  /** When each member closed its connection last. */
+  private final Map<NodeId, Long> hungUp = new HashMap<>();
+
+  private Future<?> next = CompletableFuture.completedFuture(null);
+  private long due;
   private long awakeSince;
 
   SilentLeaders(LogCopies copies, Members members, ScheduledExecutorService thread) {
@@ -52,8 +68,15 @@ final class SilentLeaders {
     private static final long AGAIN = 200;
     private static final long APART = 250;
     private static final long LAST = 4_000;
+    private static final long OFTEN = 50;
+    private static final long CALM = 500;
 
     private Patience() {}
+
+    /** After how many milliseconds to look again at a leader that is silent for so many. */
+    static long lookAgain(long silent) {
+      return silent > LAST ? CALM : Math.max(OFTEN, Math.min(CALM, FIRST - silent));
+    }
 
     /**
      * For how long it must have been quiet to stand now; empty to let it be.
@@ -86,36 +109,81 @@ final class SilentLeaders {
 
   /** Ends with its thread, which belongs to the node. */
   void start() {
-    looked = System.nanoTime();
-    awakeSince = looked;
-    var unused =
-        thread.scheduleWithFixedDelay(
-            this::round, EVERY_MILLIS, EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    due = System.nanoTime();
+    awakeSince = due;
+    thread.execute(this::round);
+    copies.onHangUp(this::hungUp);
+  }
+
+  /** Thread-safe. */
+  private void hungUp(NodeId member) {
+    long now = System.nanoTime();
+    later(() -> forget(member, now), 0);
+  }
+
+  private void forget(NodeId member, long nanos) {
+    hungUp.put(member, nanos);
+    for (LogId log : copies.logs()) {
+      LogCopy.Told told = copies.copy(log).told();
+      if (told != null && hasHungUp(told)) {
+        copies
+            .division(log)
+            .ifPresent(
+                division ->
+                    FollowerElection.forgetLeader(
+                        division, id -> RaftNames.node(id).equals(Optional.of(told.leader()))));
+      }
+    }
+    next.cancel(false);
+    round();
+  }
+
+  private boolean hasHungUp(LogCopy.Told told) {
+    return hungUp.getOrDefault(told.leader(), told.nanos()) - told.nanos() > 0;
   }
 
   private void round() {
     long now = System.nanoTime();
-    if (millis(now - looked) > 5 * EVERY_MILLIS) {
+    if (millis(now - due) > LATE_MILLIS) {
       // This process stood still itself: the messages of that time are still to come.
       awakeSince = now;
     }
-    looked = now;
+    long pause = Patience.CALM;
     for (LogId log : copies.logs()) {
       try {
-        look(copies.copy(log), now);
+        LogCopy copy = copies.copy(log);
+        LogCopy.Told told = copy.told();
+        if (told != null && copy.end() == null) {
+          long silent = silence(told, now);
+          pause = Math.min(pause, Patience.lookAgain(silent));
+          look(copy, told, silent, now);
+        }
       } catch (RuntimeException e) {
         // An exception would end the schedule silently; the next round tries again.
         logger.atWarn().addKeyValue("log", log).setCause(e).log("looking for a leader failed");
       }
     }
+    due = now + TimeUnit.MILLISECONDS.toNanos(pause);
+    next = later(this::round, pause);
   }
 
-  private void look(LogCopy copy, long now) {
-    LogCopy.Told told = copy.told();
-    if (told == null || copy.end() != null) {
-      return;
+  @CanIgnoreReturnValue
+  private Future<?> later(Runnable task, long millis) {
+    try {
+      return thread.schedule(task, millis, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.completedFuture(null); // the node closes
     }
-    long silent = millis(now - told.nanos());
+  }
+
+  /** In milliseconds. Nobody waits for a leader that has hung up. */
+  private long silence(LogCopy.Told told, long now) {
+    return hasHungUp(told)
+        ? Patience.FIRST + millis(now - hungUp.getOrDefault(told.leader(), now))
+        : millis(now - told.nanos());
+  }
+
+  private void look(LogCopy copy, LogCopy.Told told, long silent, long now) {
     if (Patience.quiet(silent, true, 0).isEmpty()) {
       return; // almost always
     }
@@ -134,7 +202,7 @@ final class SilentLeaders {
           .atLevel(known ? Level.INFO : Level.DEBUG) // it stands again until there is a leader
           .addKeyValue("log", copy.log())
           .addKeyValue("leader", told.leader())
-          .addKeyValue("silentMillis", silent)
+          .addKeyValue("silentMillis", millis(now - told.nanos()))
           .log("the leader is silent: standing for election");
     }
   }

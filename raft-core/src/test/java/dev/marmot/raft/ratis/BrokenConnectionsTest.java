@@ -78,6 +78,30 @@ final class BrokenConnectionsTest {
     }
   }
 
+  @Test
+  void followerThatAloneLosesItsConnections_deposesNobody(@TempDir Path directory)
+      throws Exception {
+    try (TestCluster cluster = new TestCluster(directory, 2)) {
+      int inner = TestCluster.freePorts(1, "127.0.0.1").get(0);
+      cluster.listen(3, inner);
+      try (Relay relay = new Relay(cluster.member(3).port(), inner)) {
+        cluster.start(1, 2, 3);
+        cluster.awaitSettled();
+        LogId log = LOGS.stream().filter(id -> cluster.leader(id) != 3).findFirst().orElseThrow();
+        int leader = cluster.leader(log);
+        long term = cluster.propose(leader, log, "before").term();
+        for (int cut = 0; cut < 3; cut++) {
+          relay.cut();
+          LogPosition position = cluster.propose(leader, log, "after");
+          await()
+              .atMost(TestCluster.PATIENCE)
+              .until(() -> cluster.node(3).committed(log) >= position.index());
+        }
+        assertThat(cluster.propose(leader, log, "last").term()).isEqualTo(term);
+      }
+    }
+  }
+
   /** What was not acknowledged may be there, or not. */
   private static void confirm(
       String text, CompletionStage<LogPosition> proposal, List<String> acknowledged) {

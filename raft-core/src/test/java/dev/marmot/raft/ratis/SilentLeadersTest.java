@@ -34,6 +34,14 @@ class SilentLeadersTest {
   }
 
   @Test
+  void lookAgain_isInTimeForTheFirstToStand_andOftenOnlyThen() {
+    assertThat(Patience.lookAgain(0)).isEqualTo(500);
+    assertThat(Patience.lookAgain(1_200)).isEqualTo(200);
+    assertThat(Patience.lookAgain(1_400)).isEqualTo(50);
+    assertThat(Patience.lookAgain(4_001)).isEqualTo(500);
+  }
+
+  @Test
   void quiet_isLongerThanALeaderEverIs_shortAfterARefusal_andLeftToRatisInTheEnd() {
     assertThat(Patience.quiet(1_399, true, 0)).isEmpty();
     assertThat(Patience.quiet(1_400, true, 0)).hasValue(1_400);

@@ -48,7 +48,6 @@ public final class NodeHealth implements AutoCloseable {
   private final ConcurrentLinkedDeque<String> warnings = new ConcurrentLinkedDeque<>();
   private volatile boolean everReady;
   private volatile State announced = State.STARTING;
-  private long lookedNanos = System.nanoTime();
 
   /**
    * Puts it together.
@@ -68,16 +67,17 @@ public final class NodeHealth implements AutoCloseable {
 
   /** Begins to log. */
   public void start() {
-    var unused = timer.scheduleWithFixedDelay(this::look, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+    timer.execute(this::watch);
+  }
+
+  /** Ends when the timer is closed, and refuses the next look. */
+  private void watch() {
+    look();
+    long pause = announced == State.REPLICATING ? CALM_MILLIS : WATCH_MILLIS;
+    var unused = timer.schedule(this::watch, pause, TimeUnit.MILLISECONDS);
   }
 
   private void look() {
-    long nanos = System.nanoTime();
-    if (announced == State.REPLICATING
-        && nanos - lookedNanos < TimeUnit.MILLISECONDS.toNanos(CALM_MILLIS)) {
-      return;
-    }
-    lookedNanos = nanos;
     tellLeaders();
     State now = state();
     everReady |= now == State.REPLICATING;

@@ -63,7 +63,7 @@ final class ShardsHandler {
     return reply.build();
   }
 
-  private static ShardStatus shard(LogStatus status, long applied) {
+  private ShardStatus shard(LogStatus status, long applied) {
     return ShardStatus.newBuilder()
         .setShard(status.log().number())
         .setLeader(status.leader().map(NodeId::value).orElse(0))
@@ -72,7 +72,7 @@ final class ShardsHandler {
         .setApplied(applied)
         .setLag(Math.max(0, status.committed() - applied))
         .setFloor(status.floor().index())
-        .setBytes(status.bytes())
+        .setBytes(raft.bytes(status.log()))
         .addAllVoters(status.voters().stream().map(NodeId::value).sorted().toList())
         .addAllListeners(status.listeners().stream().map(NodeId::value).sorted().toList())
         .setActive(status.active())

@@ -16,11 +16,15 @@ final class SummaryHandler {
   /** Everybody asks once a second. */
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(800);
 
+  /** For the size of the raft logs, the folder of each is read. */
+  private static final long FRESH_SIZE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final NodeParts node;
   private final NodeHealth health;
   private final Meters meters;
   private NodeSummary newest = NodeSummary.getDefaultInstance();
   private long madeNanos;
+  private long measuredNanos;
 
   SummaryHandler(NodeParts node, NodeHealth health, Meters meters) {
     this.node = node;
@@ -31,13 +35,21 @@ final class SummaryHandler {
   synchronized NodeSummary summary() {
     long now = System.nanoTime();
     if (newest.getState().isEmpty() || now - madeNanos > FRESH_NANOS) {
-      newest = make();
+      newest = make(now);
       madeNanos = now;
     }
     return newest;
   }
 
-  private NodeSummary make() {
+  private long raftBytes(long now) {
+    if (newest.getRaftBytes() > 0 && now - measuredNanos < FRESH_SIZE_NANOS) {
+      return newest.getRaftBytes();
+    }
+    measuredNanos = now;
+    return node.raft().status().stream().map(LogStatus::log).mapToLong(node.raft()::bytes).sum();
+  }
+
+  private NodeSummary make(long now) {
     Path database = node.config().database();
     Path wal = database.resolveSibling(database.getFileName() + "-wal");
     NodeSummary.Builder summary =
@@ -50,7 +62,7 @@ final class SummaryHandler {
             .setDelayMedianMillis(meters.recentDelay(0.5))
             .setDelay99Millis(meters.recentDelay(0.99))
             .setLongestApplyMillis(node.replicator().longestApplyMillis())
-            .setRaftBytes(node.raft().status().stream().mapToLong(LogStatus::bytes).sum())
+            .setRaftBytes(raftBytes(now))
             .setDatabaseBytes(database.toFile().length() + wal.toFile().length());
     List<String> reasons = health.reasons();
     reasons.stream().findFirst().ifPresent(summary::setProblem);

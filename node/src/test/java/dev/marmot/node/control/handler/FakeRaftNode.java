@@ -64,12 +64,16 @@ final class FakeRaftNode implements RaftNode {
                     3,
                     COMMITTED,
                     Floor.NONE,
-                    100,
                     Set.of(new NodeId(1), new NodeId(2), new NodeId(3)),
                     Set.of(),
                     true,
                     Optional.empty()))
         .toList();
+  }
+
+  @Override
+  public long bytes(LogId log) {
+    return 100;
   }
 
   @Override

@@ -27,6 +27,20 @@ public final class PeerService {
   private final Map<String, PeerHandler> handlers;
   private volatile Map<String, Direct> direct = Map.of();
 
+  private volatile Visits visits = new Visits() {};
+
+  /** Is told of connections of members, on their threads; must not wait. */
+  public interface Visits {
+    /** A member has opened a connection, so it is up. */
+    default void came(NodeId member) {}
+
+    /**
+     * A member has closed a connection on which it had called {@link #direct} methods. Probably its
+     * process has ended. Nothing is told of one that falls silent.
+     */
+    default void hungUp(NodeId member) {}
+  }
+
   /** A method that is told who calls. */
   @FunctionalInterface
   public interface Direct {
@@ -56,8 +70,21 @@ public final class PeerService {
    * Methods for members that are called on the thread that reads, in the order in which they came
    * in; so they must not wait for anything. All others have a thread of their own for each caller.
    */
-  public void direct(Map<String, Direct> methods) {
+  public void direct(Map<String, Direct> methods, Visits watcher) {
     direct = Map.copyOf(methods);
+    visits = watcher;
+  }
+
+  void came(PeerHello caller) {
+    member(caller).ifPresent(visits::came);
+  }
+
+  void hungUp(PeerHello caller) {
+    member(caller).ifPresent(visits::hungUp);
+  }
+
+  private Optional<NodeId> member(PeerHello caller) {
+    return Handshake.caller(caller).filter(node -> refusal(caller, Audience.MEMBERS).isEmpty());
   }
 
   boolean isDirect(PeerRequest request) {

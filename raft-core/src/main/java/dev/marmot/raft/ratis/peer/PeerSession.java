@@ -4,7 +4,9 @@ import dev.marmot.proto.v1.PeerHello;
 import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
 import dev.marmot.raft.JobThread;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -37,15 +39,17 @@ final class PeerSession {
   /** Serves until the connection ends. */
   void read() {
     Thread writer = JobThread.daemon(Thread.currentThread().getName() + "-answers", this::write);
+    boolean direct = false;
     try (wire) {
-
       writer.start();
       wire.patience(SILENCE_MILLIS);
+      service.came(caller);
       while (true) {
         PeerRequest request = wire.read(PeerRequest.parser());
         if (request.getId() == 0) {
           replies.add(PeerReply.getDefaultInstance());
         } else if (service.isDirect(request)) {
+          direct = true;
           service.answer(request, caller, replies::add);
         } else {
           calls.execute(() -> service.answer(request, caller, replies::add));
@@ -53,6 +57,9 @@ final class PeerSession {
       }
     } catch (IOException e) {
       logger.atDebug().addKeyValue("reason", e.toString()).log("a connection ended");
+      if (direct && (e instanceof EOFException || e instanceof SocketException)) {
+        service.hungUp(caller);
+      }
     } finally {
       writer.interrupt();
       calls.shutdown();

@@ -2,6 +2,8 @@ package dev.marmot.raft.ratis.rpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -49,6 +51,9 @@ final class FollowerAppender extends LogAppenderBase {
 
   private static final long PAUSE_AFTER_FAILURE = TimeUnit.MILLISECONDS.toNanos(300);
 
+  /** A follower that has answered within this time needs no heartbeat. */
+  private static final long JUST_MILLIS = 100;
+
   private final RaftRpc rpc;
   private final RaftRpc.Links links;
   private final AtomicLong lastCallId = new AtomicLong();
@@ -92,6 +97,10 @@ final class FollowerAppender extends LogAppenderBase {
     return getServer().getMemberId().getGroupId();
   }
 
+  boolean sendsTo(NodeId node) {
+    return RaftNames.node(getFollowerId()).filter(node::equals).isPresent();
+  }
+
   @Override
   public void start() {
     rpc.add(this);
@@ -121,12 +130,28 @@ final class FollowerAppender extends LogAppenderBase {
 
   // ---- waking
 
-  /** Called several times between two heartbeats. */
-  void tick() {
+  /** Called for all logs at once: sends a heartbeat, unless the follower has just answered. */
+  void beat() {
     if (isRunning()) {
       getLeaderState().checkHealth(getFollower());
+      if (getFollower().getLastRpcResponseTime().elapsedTimeMs() >= JUST_MILLIS) {
+        triggerHeartbeat();
+      }
       notifyLogAppender();
     }
+  }
+
+  /** Called between two beats: repeats what has failed. */
+  void tick() {
+    if (isRunning()) {
+      notifyLogAppender();
+    }
+  }
+
+  /** The follower's node has called, perhaps after its start: it need not wait for a beat. */
+  void isUp() {
+    failedAt = System.nanoTime() - PAUSE_AFTER_FAILURE;
+    triggerHeartbeat();
   }
 
   /** Something has changed. Takes no lock, since Ratis may hold any. */

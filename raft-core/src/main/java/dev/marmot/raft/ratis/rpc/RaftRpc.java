@@ -3,6 +3,7 @@ package dev.marmot.raft.ratis.rpc;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.PeerServer;
@@ -43,12 +44,14 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of one server's Raft groups, in and out. Thread-safe. */
-final class RaftRpc implements RaftServerRpc {
+final class RaftRpc implements RaftServerRpc, PeerService.Visits {
   /** How long a candidate waits for a vote; by then the election is over. */
   private static final Duration VOTE = Duration.ofSeconds(3);
 
-  /** Heartbeats are due twice in a second. */
-  private static final long TICK_MILLIS = 100;
+  private static final long TICK_MILLIS = 250;
+
+  /** Heartbeats are due twice in a second. Those of all logs leave together. */
+  private static final int TICKS_A_BEAT = 2;
 
   private final RaftServer server;
   private final RaftTransport.Port port;
@@ -62,6 +65,9 @@ final class RaftRpc implements RaftServerRpc {
   private final ExecutorService workers;
 
   private volatile @Nullable PeerServer listener;
+
+  /** Since the last beat. Confined to the timer's thread. */
+  private int ticks;
 
   /**
    * The connections to one member.
@@ -86,14 +92,25 @@ final class RaftRpc implements RaftServerRpc {
 
   @Override
   public void start() throws IOException {
-    port.service().direct(handlers());
+    port.service().direct(handlers(), this);
     listener = PeerServer.open(port.host(), port.port(), port.service());
     var unused =
-        timer.scheduleWithFixedDelay(
-            () -> appenders.forEach(FollowerAppender::tick),
-            TICK_MILLIS,
-            TICK_MILLIS,
-            TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void tick() {
+    ticks = (ticks + 1) % TICKS_A_BEAT;
+    appenders.forEach(ticks == 0 ? FollowerAppender::beat : FollowerAppender::tick);
+  }
+
+  @Override
+  public void came(NodeId member) {
+    appenders.stream().filter(appender -> appender.sendsTo(member)).forEach(FollowerAppender::isUp);
+  }
+
+  @Override
+  public void hungUp(NodeId member) {
+    port.followers().hungUp(member);
   }
 
   private Map<String, PeerService.Direct> handlers() {

@@ -1,5 +1,6 @@
 package dev.marmot.raft.ratis.rpc;
 
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
@@ -36,10 +37,12 @@ public final class RaftTransport implements RpcType {
       AddressBook book) {}
 
   /** Takes the messages of leaders, on threads that must not wait. */
-  @FunctionalInterface
   public interface Followers {
     CompletableFuture<AppendEntriesReplyProto> append(
         RaftServer server, AppendEntriesRequestProto request) throws IOException;
+
+    /** A member has closed its connection: if it leads, it has probably ended. */
+    void hungUp(NodeId member);
   }
 
   /** What the server is to be built with. */

@@ -1,5 +1,7 @@
 package org.apache.ratis.server.impl;
 
+import java.util.function.Predicate;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -9,6 +11,20 @@ import org.apache.ratis.server.RaftServer;
  */
 public final class FollowerElection {
   private FollowerElection() {}
+
+  /**
+   * A follower takes its leader for gone, until its next message: it no longer tells candidates
+   * that none is needed. No vote depends on that for its safety.
+   */
+  public static void forgetLeader(RaftServer.Division division, Predicate<RaftPeerId> gone) {
+    RaftServerImpl server = (RaftServerImpl) division;
+    synchronized (server) {
+      RaftPeerId leader = server.getInfo().getLeaderId();
+      if (server.getInfo().isFollower() && leader != null && gone.test(leader)) {
+        server.getState().setLeader(null, "it has hung up");
+      }
+    }
+  }
 
   /**
    * Stands for election unless that would be wrong.

@@ -3,6 +3,7 @@ package dev.marmot.raft.ratis.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.Audience;
@@ -16,9 +17,11 @@ import dev.marmot.raft.Trust;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +50,39 @@ class PeerServiceTest {
 
   private PeerLink link(NodeId node, PeerServer server) {
     return new PeerLink(of("test", TWO), new Member(node, "127.0.0.1", server.port()), timer);
+  }
+
+  @Test
+  void memberThatClosesItsConnection_hasHungUp_aNodeOfAnotherClusterHasNot() throws Exception {
+    BlockingQueue<String> told = new LinkedBlockingQueue<>();
+    PeerService service = new PeerService(of("test", ONE), Map.of());
+    service.direct(
+        Map.of("append", caller -> CompletableFuture::completedFuture),
+        new PeerService.Visits() {
+          @Override
+          public void came(NodeId member) {
+            told.add(member + " came");
+          }
+
+          @Override
+          public void hungUp(NodeId member) {
+            told.add(member + " hung up");
+          }
+        });
+    try (PeerServer server = PeerServer.open("127.0.0.1", 0, service)) {
+      Member one = new Member(ONE, "127.0.0.1", server.port());
+      try (PeerLink stranger = new PeerLink(of("other", new NodeId(3)), one, timer)) {
+        assertThatThrownBy(stranger.call("append", ByteString.EMPTY, PATIENCE)::join)
+            .hasMessageContaining("this is cluster test");
+      }
+      try (PeerLink member = link(ONE, server)) {
+        member.call("append", ByteString.EMPTY, PATIENCE).join();
+        assertThat(told).containsExactly("n2 came");
+      }
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertThat(told).containsExactly("n2 came", "n2 hung up"));
+    }
   }
 
   /** The connection to the second node is opened for one caller, and used by others after it. */
