@@ -29,6 +29,11 @@ public final class CommitWatch implements AutoCloseable {
 
   private static final long PAUSE_MILLIS = 1;
 
+  /** While all commits are the store's own, nobody waits for the next look. */
+  private static final long CALM_PAUSE_MILLIS = 5;
+
+  private static final long EAGER_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** Somebody who commits often does it again within this time. */
   private static final long FOLLOWS_MILLIS = 20;
 
@@ -38,6 +43,7 @@ public final class CommitWatch implements AutoCloseable {
   private final Listener listener;
   private final WatchService service;
   private final Thread thread;
+  private volatile long capturedNanos = System.nanoTime();
 
   private CommitWatch(
       Path database,
@@ -83,6 +89,11 @@ public final class CommitWatch implements AutoCloseable {
               .formatted(wal, e.getMessage()),
           e);
     }
+  }
+
+  /** A commit was the application's, so that its next ones are looked for often. */
+  public void captured() {
+    capturedNanos = System.nanoTime();
   }
 
   private WatchKey register() throws IOException {
@@ -142,13 +153,15 @@ public final class CommitWatch implements AutoCloseable {
     long committed = System.nanoTime();
     long now = committed;
     long whole = now - poll.toNanos();
+    boolean seen = false;
     while (now - committed < TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS)) {
       boolean due = now - whole >= poll.toNanos();
       if (look(due)) {
         committed = now;
+        seen = true;
       }
       whole = due ? now : whole;
-      Thread.sleep(PAUSE_MILLIS);
+      Thread.sleep(seen && now - capturedNanos > EAGER_NANOS ? CALM_PAUSE_MILLIS : PAUSE_MILLIS);
       now = System.nanoTime();
     }
   }

@@ -67,7 +67,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   private final WalSync walSync;
   private final WalTrim walTrim;
   private final KeptView kept;
-  private @Nullable CommitWatch watch;
+  private volatile @Nullable CommitWatch watch;
 
   private SqliteReplicaStore(StoreOptions options, Path database, Staging staging, StoreSides sides)
       throws SQLException {
@@ -211,6 +211,10 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) {
+    CommitWatch watching = watch;
+    if (watching != null) {
+      watching.captured();
+    }
     return sides.watch().use("capture changes", () -> sides.capture(afterSeq, limits, state()));
   }
 
