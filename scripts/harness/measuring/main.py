@@ -5,11 +5,11 @@ import sys
 
 from .. import command
 from . import (answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, speed, sweeps,
-               tables)
+               tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
-                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale}
+                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged}
 
 
 def measurement(name):
@@ -28,9 +28,10 @@ Measures clusters on this machine and prints the figures with their targets.
   large  one transaction of a million rows into a table with four indexes, under load
   join   a node without a file joins a cluster with a database of 1 GiB, under load
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
-  pause  the leader of a log hangs, loses its network, or its power: how long replication stands still
+  pause  the leader of a log is killed, hangs, loses its network, or its power: how long replication stands still
          (Linux; as root, since it makes a network of its own)
   schema a table of a million rows is changed on one node: how long do applications of the others wait
+  unchanged what `--replicate-schema on` costs while nobody migrates
   busy   an application that reads first and writes later in its transactions: how many fail
   answers how long status, metrics and the stream take while a node replicates at full speed
   feed   a bulk load without the change feed, and with each kind of sink (needs nats-server)
@@ -48,11 +49,14 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--commits", type=int, default=300, help="speed: one-row commits (%(default)s)")
     made.add_argument("--large-rows", type=int, default=1_000_000, help="large: rows of the transaction (%(default)s)")
     made.add_argument("--schema-rows", type=int, default=1_000_000, help="schema: rows of the table (%(default)s)")
+    made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
+                      help=f"schema: leave out one of {', '.join(schema.CHANGES)}")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1, help="pause: how often each leader falls silent (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
+    made.add_argument("--turns", type=int, default=60, help="unchanged: of each cluster (%(default)s)")
     made.add_argument("--tables", type=int, default=1000, help="tables: how many (%(default)s)")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)

@@ -54,6 +54,8 @@ def run(home, options):
         cluster.start()
         files = [node.connect() for node in nodes]
         for name, sql in CHANGES.items():
+            if name in options.without:
+                continue
             with Writers([bystander, *nodes[1:]], RESTS) as writers:
                 started = time.perf_counter()
                 files[0].executescript(sql)
