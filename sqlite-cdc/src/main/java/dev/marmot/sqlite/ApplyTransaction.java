@@ -18,7 +18,7 @@ public interface ApplyTransaction extends AutoCloseable {
 
   /**
    * These rows are about to be {@linkplain ReplicaRow#write written}, whatever becomes of the
-   * others, and their images say that they are new. A store may write them now, together.
+   * others. A store may write some of them now, together.
    */
   default void writeAhead(List<ReplicaRow> rows) {}
 

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The text of the statements that write one row of a table. Pure functions. */
+/** The text of the statements that write rows of a table. Pure functions. */
 final class RowSql {
   private RowSql() {}
 
@@ -43,34 +43,15 @@ final class RowSql {
     if (table.keyKind() == KeyKind.DECLARED) {
       columns.add(table.rowidName().orElseThrow());
     }
-    return insert(table, columns, 1, parameters, "ABORT");
-  }
-
-  /**
-   * Writes rows, but none under whose key another stands. For ABORT, SQLite keeps a copy of each
-   * page that a statement with triggers changes, which doubles its cost; FAIL undoes nothing
-   * (sqlite.org/lang_conflict.html). So this is only for tables without triggers of the
-   * application: there, a row that is refused has not been written yet.
-   *
-   * @param columns those of the key, then those that the image gives
-   */
-  static String insertNew(
-      TableSchema table, List<String> columns, int rows, Parameters parameters) {
-    return insert(table, columns, rows, parameters, "FAIL") + onKey(table) + "DO NOTHING";
-  }
-
-  private static String onKey(TableSchema table) {
-    return " ON CONFLICT(" + quoteAll(RowReader.keyNames(table)) + ") ";
+    return insert(table, columns, 1, parameters);
   }
 
   private static String insert(
-      TableSchema table, List<String> columns, int rows, Parameters parameters, String otherwise) {
-    // Without OR, a conflict clause in the schema could drop the row silently, see
+      TableSchema table, List<String> columns, int rows, Parameters parameters) {
+    // OR ABORT: a conflict clause in the schema could drop the row silently, see
     // docs/internals/sqlite.md#conflict-clauses-in-the-schema.
     // The alias: a table may itself be called "excluded".
-    return "INSERT OR "
-        + otherwise
-        + " INTO main."
+    return "INSERT OR ABORT INTO main."
         + Sql.quote(table.name())
         + " AS __marmot_row("
         + quoteAll(columns)
@@ -91,17 +72,18 @@ final class RowSql {
   }
 
   /**
-   * Writes the row whatever stands under its key.
+   * Writes so many rows, whatever stands under their keys.
    *
    * @param columns those of the key, then those that the image gives
    */
-  static String upsert(TableSchema table, List<String> columns, Parameters parameters) {
+  static String upsert(TableSchema table, List<String> columns, int rows, Parameters parameters) {
     boolean rowid = table.keyKind() == KeyKind.ROWID || table.keyKind() == KeyKind.ROWID_ALIAS;
     // A key that is equal need not be identical ('A' and 'a', 1 and 1.0), so it is set, too.
     List<String> set = rowid && columns.size() > 1 ? columns.subList(1, columns.size()) : columns;
-    return insert(table, columns, 1, parameters, "ABORT")
-        + onKey(table)
-        + "DO UPDATE SET "
+    return insert(table, columns, rows, parameters)
+        + " ON CONFLICT("
+        + quoteAll(RowReader.keyNames(table))
+        + ") DO UPDATE SET "
         + set.stream()
             .map(c -> Sql.quote(c) + "=excluded." + Sql.quote(c))
             .collect(Collectors.joining(","));

@@ -79,9 +79,9 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
-  public void writeAhead(List<ReplicaRow> fresh) {
+  public void writeAhead(List<ReplicaRow> plain) {
     if (side.watcher() == null) { // else each row is read before it is written
-      open.run("insert rows", () -> NewRows.insert(fresh));
+      open.run("write rows", () -> NeighbourRows.write(plain));
     }
   }
 

@@ -143,7 +143,7 @@ final class TableRow extends SqliteRow {
   }
 
   /** Its image was written together with others. */
-  void inserted() {
+  void wasWritten() {
     in.read().forget(key());
     writtenAhead = true;
   }

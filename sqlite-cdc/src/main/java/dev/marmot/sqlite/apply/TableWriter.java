@@ -43,6 +43,7 @@ public final class TableWriter implements AutoCloseable {
   private final CastQuery move;
   private final boolean replaces;
   private final boolean writtenLast;
+  private final int together;
   private final TriggerSuspension triggers;
 
   /**
@@ -70,6 +71,18 @@ public final class TableWriter implements AutoCloseable {
     this.replaces = replaces(schema.userTriggers());
     this.writtenLast = schema.readsOthers();
     this.triggers = triggers;
+    this.together =
+        schema.userTriggers().isEmpty() && !hasIndexes(connection, schema)
+            ? NeighbourRows.together(1 + schema.columns().size())
+            : 1;
+  }
+
+  private static boolean hasIndexes(Connection connection, TableSchema table) throws SQLException {
+    try (Query any =
+        new Query(
+            connection, "SELECT 1 FROM pragma_index_list(?1,'main') WHERE name NOT GLOB ?2")) {
+      return any.bind(1, table.name()).bind(2, Sql.OWN_PREFIX + "*").number(0) == 1;
+    }
   }
 
   /**
@@ -212,30 +225,26 @@ public final class TableWriter implements AutoCloseable {
     return new WriteResult.Refused(refusal.get());
   }
 
-  /** How many values a row has. */
-  int width() {
-    return RowReader.keyArity(schema) + schema.columns().size();
+  /** How many {@link NeighbourRows} one statement takes. */
+  int together() {
+    return together;
   }
 
-  /**
-   * Stores images under whose keys nothing stands, as many as {@link NewRows} gathers.
-   *
-   * @return false when not all are stored. Some may be: each has to be {@linkplain #write written}
-   */
-  boolean insertAll(List<RowImage> images) throws SQLException {
+  /** Stores that many images; false when it has stored none, and each is to be tried alone. */
+  boolean writeAll(List<RowImage> images) throws SQLException {
     TableShape first = images.get(0).shape();
-    if (!schema.userTriggers().isEmpty() || mappings.of(first).problem().isPresent()) {
+    if (mappings.of(first).problem().isPresent()) {
       return false;
     }
     Upsert upsert = upserts.of(first);
-    List<SqliteValue> values = new ArrayList<>(images.size() * width());
+    List<SqliteValue> values = new ArrayList<>();
     for (RowImage image : images) {
-      if (!image.shape().equals(first) || image.key().contains(SqliteValue.Null.NULL)) {
+      if (!image.shape().equals(first)) {
         return false;
       }
       values.addAll(upsert.given(image));
     }
-    return tried(upsert.several, values, images.size()).isEmpty();
+    return tried(upsert.several, values, together).isEmpty();
   }
 
   /** A row that made room stays what it was. Where something else stands now, it cannot. */
@@ -246,11 +255,7 @@ public final class TableWriter implements AutoCloseable {
   /** Why the row cannot be stored; empty when it is. */
   private Optional<String> upsert(RowImage image) throws SQLException {
     Upsert upsert = upserts.of(image.shape());
-    List<SqliteValue> row = upsert.given(image);
-    boolean probablyNew = image.inserted() && schema.userTriggers().isEmpty();
-    return probablyNew && tried(upsert.fresh, row, 1).isEmpty()
-        ? Optional.empty()
-        : tried(upsert.query, row, 1);
+    return tried(upsert.query, upsert.given(image), 1);
   }
 
   private Optional<String> tryInsert(List<SqliteValue> row) throws SQLException {
@@ -318,7 +323,6 @@ public final class TableWriter implements AutoCloseable {
     unique.close();
     for (Upsert upsert : upserts.all()) {
       upsert.query.close();
-      upsert.fresh.close();
       upsert.several.close();
     }
   }
@@ -328,11 +332,6 @@ public final class TableWriter implements AutoCloseable {
     private final ShapeMapping mapping;
     private final int[] columns;
     private final CastQuery query;
-
-    /** Takes half as long where nothing stands there, and does nothing otherwise. */
-    private final CastQuery fresh;
-
-    /** The same for as many rows as {@link NewRows} gathers. */
     private final CastQuery several;
 
     private Upsert(TableShape imageShape) {
@@ -342,10 +341,8 @@ public final class TableWriter implements AutoCloseable {
       for (int column : columns) {
         names.add(schema.columns().get(column));
       }
-      query = new CastQuery(connection, p -> RowSql.upsert(schema, names, p));
-      fresh = new CastQuery(connection, p -> RowSql.insertNew(schema, names, 1, p));
-      int rows = NewRows.together(width());
-      several = new CastQuery(connection, p -> RowSql.insertNew(schema, names, rows, p));
+      query = new CastQuery(connection, p -> RowSql.upsert(schema, names, 1, p));
+      several = new CastQuery(connection, p -> RowSql.upsert(schema, names, together, p));
     }
 
     private List<SqliteValue> given(RowImage image) {

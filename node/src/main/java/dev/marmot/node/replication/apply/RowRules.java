@@ -121,7 +121,7 @@ public final class RowRules {
       }
     }
     left.sort(Comparator.comparing(step -> step.row().isWrittenLast()));
-    tx.writeAhead(left.stream().filter(Step::isPlainInsert).map(Step::row).toList());
+    tx.writeAhead(left.stream().filter(Step::isPlainWrite).map(Step::row).toList());
     for (Step step : left) {
       try {
         write(changes, present(step), position);
@@ -374,11 +374,9 @@ public final class RowRules {
    * @param unchanged an own image that equals the stored row: nothing to write
    */
   private record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged) {
-    /** Whether it is written in any case, displaces nothing, and is probably new here. */
-    boolean isPlainInsert() {
-      RowImage image = row.image();
-      return image.inserted()
-          && !(pending || unchanged || image.tombstone() || row.hasUniqueIndexes());
+    /** Whether it is written in any case, and displaces nothing. */
+    boolean isPlainWrite() {
+      return !(pending || unchanged || row.image().tombstone() || row.hasUniqueIndexes());
     }
   }
 }

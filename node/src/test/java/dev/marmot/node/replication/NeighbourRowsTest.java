@@ -9,8 +9,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** New rows are inserted several at a time; each fares as if it had been written alone. */
-class NewRowsTest {
+/** Rows are written several at a time; each fares as if it had been written alone. */
+class NeighbourRowsTest {
   private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)";
 
   @TempDir Path directory;
@@ -38,6 +38,10 @@ class NewRowsTest {
       one.publish(two);
       assertThat(two.query("SELECT count(*) FROM t")).isEqualTo("100");
       assertThat(two.store.digests()).isEqualTo(one.store.digests());
+
+      one.run("UPDATE t SET v = iif(id % 3, typeof(v), NULL)");
+      one.publish(two);
+      assertThat(two.store.digests()).isEqualTo(one.store.digests());
     }
   }
 
@@ -54,24 +58,6 @@ class NewRowsTest {
       one.publish(two);
       assertThat(two.query("SELECT count(*), sum(v) FROM t")).isEqualTo("99|5020");
       assertThat(two.heldReasons()).singleElement().asString().contains("NOT NULL");
-    }
-  }
-
-  @Test
-  void rowThatAnIndexCannotCompute_leavesNoPartOfIt() throws SQLException {
-    try (Side one = Side.open(directory, 1, TABLE);
-        Side two =
-            Side.open(
-                directory,
-                2,
-                TABLE,
-                "CREATE INDEX computed ON t(json_extract(v,'$.k'))",
-                "CREATE INDEX plain ON t(v)")) {
-      one.run(hundred("iif(i = 30, 'no json', json_object('k', i))"));
-      one.publish(two);
-      assertThat(two.query("SELECT count(*) FROM t")).isEqualTo("99");
-      assertThat(two.heldReasons()).singleElement().asString().contains("malformed JSON");
-      assertThat(two.query("PRAGMA integrity_check")).isEqualTo("ok");
     }
   }
 
