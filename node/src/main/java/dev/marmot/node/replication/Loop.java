@@ -23,6 +23,7 @@ public final class Loop implements AutoCloseable {
   private final Signal signal = new Signal();
   private final Thread thread;
   private final Wedge wedge;
+  private final LongSteps longSteps = new LongSteps();
   private volatile long steppedNanos = System.nanoTime();
   private volatile boolean running = true;
   private volatile @Nullable String error;
@@ -55,6 +56,11 @@ public final class Loop implements AutoCloseable {
     return wedge.holds();
   }
 
+  /** Whether one of its steps took many seconds within this time, or does now. */
+  boolean wasHeldUpWithin(Duration time) {
+    return longSteps.anyWithin(time, System.nanoTime());
+  }
+
   /** Why the last step failed; null when it did not. */
   public @Nullable String error() {
     return error;
@@ -69,9 +75,11 @@ public final class Loop implements AutoCloseable {
     try {
       while (running) {
         steppedNanos = System.nanoTime();
+        longSteps.begin(steppedNanos);
         wedge.inStep(true);
         long wait = next();
         wedge.inStep(false);
+        longSteps.end(System.nanoTime());
         signal.await(wait);
       }
     } catch (InterruptedException e) {

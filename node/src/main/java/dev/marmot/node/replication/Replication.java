@@ -111,10 +111,14 @@ final class Replication implements AutoCloseable {
             parts.skips(),
             new LogMaintenance.Options(
                 ORIGIN_PATIENCE,
-                // Where nothing is applied, no origin seems to make progress.
-                () -> leadsOrderLog.getAsBoolean() && !watchers.hold().standsStill(),
+                () -> leadsOrderLog.getAsBoolean() && seesProgress(),
                 ProtocolRules.ALL));
     origin.open();
+  }
+
+  /** Where nothing is applied, no origin seems to make progress. */
+  private boolean seesProgress() {
+    return !watchers.hold().standsStill() && !applierLoop.wasHeldUpWithin(ORIGIN_PATIENCE);
   }
 
   void start() {
