@@ -44,6 +44,7 @@ public final class CommitWatch implements AutoCloseable {
   private final WatchService service;
   private final Thread thread;
   private volatile long capturedNanos = System.nanoTime();
+  private volatile long appliedNanos = capturedNanos;
 
   private CommitWatch(
       Path database,
@@ -94,6 +95,11 @@ public final class CommitWatch implements AutoCloseable {
   /** A commit was the application's, so that its next ones are looked for often. */
   public void captured() {
     capturedNanos = System.nanoTime();
+  }
+
+  /** A commit was the store's own. */
+  public void applied() {
+    appliedNanos = System.nanoTime();
   }
 
   private WatchKey register() throws IOException {
@@ -153,17 +159,20 @@ public final class CommitWatch implements AutoCloseable {
     long committed = System.nanoTime();
     long now = committed;
     long whole = now - poll.toNanos();
-    boolean seen = false;
     while (now - committed < TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS)) {
       boolean due = now - whole >= poll.toNanos();
       if (look(due)) {
         committed = now;
-        seen = true;
       }
       whole = due ? now : whole;
-      Thread.sleep(seen && now - capturedNanos > EAGER_NANOS ? CALM_PAUSE_MILLIS : PAUSE_MILLIS);
+      Thread.sleep(isCalm(now) ? CALM_PAUSE_MILLIS : PAUSE_MILLIS);
       now = System.nanoTime();
     }
+  }
+
+  private boolean isCalm(long now) {
+    return now - appliedNanos < TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS)
+        && now - capturedNanos > EAGER_NANOS;
   }
 
   private boolean look(boolean whole) {

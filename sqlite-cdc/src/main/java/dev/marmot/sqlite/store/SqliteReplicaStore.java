@@ -42,7 +42,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,7 +66,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   private final WalSync walSync;
   private final WalTrim walTrim;
   private final KeptView kept;
-  private volatile @Nullable CommitWatch watch;
+  private volatile Optional<CommitWatch> watch = Optional.empty();
 
   private SqliteReplicaStore(StoreOptions options, Path database, Staging staging, StoreSides sides)
       throws SQLException {
@@ -155,6 +154,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   private void committed(ReplicaState now) {
     sides.memory().state(now);
+    watch.ifPresent(CommitWatch::applied);
     try {
       sides.schema().wrote();
       walTrim.run();
@@ -211,10 +211,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) {
-    CommitWatch watching = watch;
-    if (watching != null) {
-      watching.captured();
-    }
+    watch.ifPresent(CommitWatch::captured);
     return sides.watch().use("capture changes", () -> sides.capture(afterSeq, limits, state()));
   }
 
@@ -245,16 +242,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void onCommit(Runnable wake) {
-    if (watch != null) {
+    if (watch.isPresent()) {
       throw new IllegalStateException("cannot watch " + wal + " twice: combine the listeners");
     }
-    watch =
-        CommitWatch.start(
-            database,
-            wal,
-            options.poll(),
-            options.name() + "-commit-watch",
-            sides.watch().lookBefore(wake));
+    String thread = options.name() + "-commit-watch";
+    CommitWatch.Listener listener = sides.watch().lookBefore(wake);
+    watch = Optional.of(CommitWatch.start(database, wal, options.poll(), thread, listener));
   }
 
   /** Keeps the number of this start in the file, durably: one that is set back has another. */
@@ -388,9 +381,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void close() {
-    if (watch != null) {
-      watch.close();
-    }
+    watch.ifPresent(CommitWatch::close);
     try {
       sides.close();
     } catch (SQLException e) {
