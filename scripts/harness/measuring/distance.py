@@ -22,7 +22,7 @@ def measure(nodes, switch, rows, round_trip, far, leader):
     delays = speed.delays(nodes, 30, 0.12)
     _, took = speed.load(nodes, rows)
     case = {"nodes": len(nodes), "round_trip": round_trip, "far": list(far), "leader": leader, "shared": True}
-    report(f"{len(nodes)} nodes, {'node 3' if len(far) == 1 else 'all'} {round_trip} ms away, node {leader} leads",
+    report(f"{len(nodes)} nodes, {f'node {far[0]}' if len(far) == 1 else 'all'} {round_trip} ms away, node {leader} leads",
            f"median {statistics.median(delays):.0f} ms, longest {max(delays):.0f}"
            f" (simulated {scale.simulated(**case, **scale.RARE)[0]:.0f}); {rows / took:,.0f} rows/s"
            f" (simulated {scale.simulated(**case, **scale.LOAD)[1]:,.0f})")
@@ -43,6 +43,6 @@ def run(home, options):
             Cluster(nodes).start()
             speed.load(nodes, options.rows)  # warms the JVMs up
             cases = [(0, everybody, 1), (50, everybody, 1)]
-            for case in cases + ([(50, everybody, 3), (50, [3], 1), (50, [3], 3), (200, everybody, 1),
-                                  (200, everybody, 3)] if count == 3 else []):
+            for case in cases + ([(50, everybody, 3), (50, [3], 1), (50, [3], 3), (50, [1], 1), (50, [1], 3),
+                                  (200, everybody, 1), (200, everybody, 3)] if count == 3 else []):
                 measure(nodes, switch, options.rows, *case)
