@@ -22,7 +22,8 @@ def measure(nodes, switch, rows, round_trip, far, leader):
     delays = speed.delays(nodes, 30, 0.12)
     _, took = speed.load(nodes, rows)
     case = {"nodes": len(nodes), "round_trip": round_trip, "far": list(far), "leader": leader, "shared": True}
-    report(f"{len(nodes)} nodes, {f'node {far[0]}' if len(far) == 1 else 'all'} {round_trip} ms away, node {leader} leads",
+    away = f"node {far[0]}" if len(far) == 1 else "all"
+    report(f"{len(nodes)} nodes, {away} {round_trip} ms away, node {leader} leads",
            f"median {statistics.median(delays):.0f} ms, longest {max(delays):.0f}"
            f" (simulated {scale.simulated(**case, **scale.RARE)[0]:.0f}); {rows / took:,.0f} rows/s"
            f" (simulated {scale.simulated(**case, **scale.LOAD)[1]:,.0f})")
