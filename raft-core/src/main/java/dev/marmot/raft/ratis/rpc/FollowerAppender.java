@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -378,32 +377,11 @@ final class FollowerAppender extends LogAppenderBase {
             .whenComplete(
                 (reply, failure) -> {
                   if (failure == null) {
-                    floorMet(reply);
+                    FloorAnswer.take(this, reply);
                   }
                   synchronized (this) {
                     meetingFloor = false; // the next tick asks again, if need be
                   }
                 });
-  }
-
-  private void floorMet(InstallSnapshotReplyProto reply) {
-    FollowerInfo follower = getFollower();
-    follower.updateLastRpcResponseTime();
-    switch (reply.getResult()) {
-      case SUCCESS, SNAPSHOT_UNAVAILABLE -> follower.setAttemptedToInstallSnapshot();
-      case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
-        follower.setSnapshotIndex(reply.getSnapshotIndex());
-        follower.setAttemptedToInstallSnapshot();
-        getLeaderState().onFollowerCommitIndex(follower, reply.getSnapshotIndex());
-        follower.updateNextIndex(reply.getSnapshotIndex() + 1);
-      }
-      case NOT_LEADER -> onFollowerTerm(reply.getTerm());
-      default ->
-          logger
-              .atDebug()
-              .addKeyValue("appender", this)
-              .addKeyValue("result", reply.getResult())
-              .log("the follower does not begin there yet");
-    }
   }
 }

@@ -1,0 +1,35 @@
+package dev.marmot.raft.ratis.rpc;
+
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LogAppender;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a leader learns from a follower that it has told where its log begins. Stateless. */
+final class FloorAnswer {
+  private static final Logger logger = LoggerFactory.getLogger(FloorAnswer.class);
+
+  private FloorAnswer() {}
+
+  static void take(LogAppender appender, InstallSnapshotReplyProto reply) {
+    FollowerInfo follower = appender.getFollower();
+    follower.updateLastRpcResponseTime();
+    switch (reply.getResult()) {
+      case SUCCESS, SNAPSHOT_UNAVAILABLE -> follower.setAttemptedToInstallSnapshot();
+      case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
+        follower.setSnapshotIndex(reply.getSnapshotIndex());
+        follower.setAttemptedToInstallSnapshot();
+        appender.getLeaderState().onFollowerCommitIndex(follower, reply.getSnapshotIndex());
+        follower.updateNextIndex(reply.getSnapshotIndex() + 1);
+      }
+      case NOT_LEADER -> appender.onFollowerTerm(reply.getTerm());
+      default ->
+          logger
+              .atDebug()
+              .addKeyValue("appender", appender)
+              .addKeyValue("result", reply.getResult())
+              .log("the follower does not begin there yet");
+    }
+  }
+}
