@@ -37,11 +37,13 @@ final class LeaderMessages implements RaftTransport.Followers {
     LogStateMachine machine = copy == null ? null : copy.machine();
     if (copy != null) {
       note(copy, message);
-      copies.division(copy.log()).ifPresent(ServerPool::bypass);
     }
     AppendEntriesRequestProto request = corrected(message);
-    if (machine == null || request.getEntriesCount() == 0) {
-      return server.appendEntriesAsync(request); // says nothing of entries, or is refused
+    if (machine == null) {
+      return server.appendEntriesAsync(request); // it is refused
+    }
+    if (request.getEntriesCount() == 0) {
+      return ServerPool.heartbeat(server.getDivision(group), request);
     }
     return machine
         .appends()

@@ -240,7 +240,14 @@ final class LocalLogs {
     return reply.handle(
         (answer, failure) -> {
           Throwable error = failure != null ? failure : answer.getException();
-          return error == null ? null : String.valueOf(error.getMessage());
+          return error == null ? null : notMoved(String.valueOf(error.getMessage()), to);
         });
+  }
+
+  /** Where the other node cannot be told, the message of Ratis has a whole stack trace. */
+  private static String notMoved(String message, @Nullable NodeId to) {
+    return message.contains("Failed to sendStartLeaderElection")
+        ? to + " does not answer"
+        : message;
   }
 }

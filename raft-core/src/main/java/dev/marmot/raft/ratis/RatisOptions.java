@@ -79,9 +79,6 @@ final class RatisOptions {
     // Direct memory of each group; must hold the largest batch and its frame.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(APPENDER_BUFFER_BYTES + 4096));
-    // Entries that wait for the disk are bounded by what a leader leaves unanswered. Ratis would
-    // wait for room with the lock of the log, which the thread that makes room asks for.
-    RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     // Acknowledged means synced: neither of the two short cuts.
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
@@ -121,7 +118,7 @@ final class RatisOptions {
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(16 << 20));
     // Holds every reply; longer than Proposer.TIME_LIMIT has no use.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, millis(10_000));
-    // Unbounded pools per group grow to hundreds of threads; messages do not pass through these.
+    // Unbounded pools per group grow to hundreds of threads; no throughput was lost with these.
     RaftServerConfigKeys.ThreadPool.setServerSize(properties, 4);
     RaftServerConfigKeys.ThreadPool.setClientSize(properties, 4);
   }
