@@ -31,6 +31,7 @@ final class SeedsThatFailedTest {
     "1797990682266167, 600", // who lags without knowing it says that a node may go
     "1797990682267822, 600", // an older file is sent from while nothing may be applied
     "1798015159686958, 600", // a fence names a row of the file that was lost before
+    "1798228925985783, 600", // a copy skips a hole that another leader has filled meanwhile
     "1797987109889246, 600", // an epoch of a former self arrives after its successor's
   })
   void seed_failedOnce_noViolation(long seed, int length) {

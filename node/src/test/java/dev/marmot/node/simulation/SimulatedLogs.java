@@ -148,10 +148,10 @@ final class SimulatedLogs implements OrderedLogs {
     hazard.pass();
   }
 
-  /** The copy of a log goes on at the node's floor. */
+  /** The copy of a log goes on at the node's floor; what was handed over meanwhile stays so. */
   void skip(int log) {
     Floor floor = floors[log];
-    committed[log] = floor.index() - 1;
+    committed[log] = Math.max(committed[log], floor.index() - 1);
     listener.skipped(new LogId(log), floor);
   }
 
