@@ -29,11 +29,6 @@ public final class CommitWatch implements AutoCloseable {
 
   private static final long PAUSE_MILLIS = 1;
 
-  /** While all commits are the store's own, nobody waits for the next look. */
-  private static final long CALM_PAUSE_MILLIS = 5;
-
-  private static final long EAGER_NANOS = TimeUnit.SECONDS.toNanos(5);
-
   /** Somebody who commits often does it again within this time. */
   private static final long FOLLOWS_MILLIS = 20;
 
@@ -43,8 +38,6 @@ public final class CommitWatch implements AutoCloseable {
   private final Listener listener;
   private final WatchService service;
   private final Thread thread;
-  private volatile long capturedNanos = System.nanoTime();
-  private volatile long appliedNanos = capturedNanos;
 
   private CommitWatch(
       Path database,
@@ -90,16 +83,6 @@ public final class CommitWatch implements AutoCloseable {
               .formatted(wal, e.getMessage()),
           e);
     }
-  }
-
-  /** A commit was the application's, so that its next ones are looked for often. */
-  public void captured() {
-    capturedNanos = System.nanoTime();
-  }
-
-  /** A commit was the store's own. */
-  public void applied() {
-    appliedNanos = System.nanoTime();
   }
 
   private WatchKey register() throws IOException {
@@ -165,14 +148,9 @@ public final class CommitWatch implements AutoCloseable {
         committed = now;
       }
       whole = due ? now : whole;
-      Thread.sleep(isCalm(now) ? CALM_PAUSE_MILLIS : PAUSE_MILLIS);
+      Thread.sleep(PAUSE_MILLIS);
       now = System.nanoTime();
     }
-  }
-
-  private boolean isCalm(long now) {
-    return now - appliedNanos < TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS)
-        && now - capturedNanos > EAGER_NANOS;
   }
 
   private boolean look(boolean whole) {

@@ -42,6 +42,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,7 +67,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   private final WalSync walSync;
   private final WalTrim walTrim;
   private final KeptView kept;
-  private volatile Optional<CommitWatch> watch = Optional.empty();
+  private @Nullable CommitWatch watch;
 
   private SqliteReplicaStore(StoreOptions options, Path database, Staging staging, StoreSides sides)
       throws SQLException {
@@ -154,7 +155,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   private void committed(ReplicaState now) {
     sides.memory().state(now);
-    watch.ifPresent(CommitWatch::applied);
     try {
       sides.schema().wrote();
       walTrim.run();
@@ -211,7 +211,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) {
-    watch.ifPresent(CommitWatch::captured);
     return sides.watch().use("capture changes", () -> sides.capture(afterSeq, limits, state()));
   }
 
@@ -242,12 +241,16 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void onCommit(Runnable wake) {
-    if (watch.isPresent()) {
+    if (watch != null) {
       throw new IllegalStateException("cannot watch " + wal + " twice: combine the listeners");
     }
-    String thread = options.name() + "-commit-watch";
-    CommitWatch.Listener listener = sides.watch().lookBefore(wake);
-    watch = Optional.of(CommitWatch.start(database, wal, options.poll(), thread, listener));
+    watch =
+        CommitWatch.start(
+            database,
+            wal,
+            options.poll(),
+            options.name() + "-commit-watch",
+            sides.watch().lookBefore(wake));
   }
 
   /** Keeps the number of this start in the file, durably: one that is set back has another. */
@@ -381,7 +384,9 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void close() {
-    watch.ifPresent(CommitWatch::close);
+    if (watch != null) {
+      watch.close();
+    }
     try {
       sides.close();
     } catch (SQLException e) {
