@@ -1,10 +1,15 @@
 package dev.marmot.raft;
 
+import java.time.Duration;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The thread of one job, or of time limits. Stateless. */
 public final class JobThread {
+  private static final Logger log = LoggerFactory.getLogger(JobThread.class);
   private static final long LINGER_SECONDS = 5;
 
   private JobThread() {}
@@ -21,6 +26,36 @@ public final class JobThread {
     executor.setKeepAliveTime(LINGER_SECONDS, TimeUnit.SECONDS);
     executor.allowCoreThreadTimeOut(true);
     return executor;
+  }
+
+  /**
+   * Has a thread do something again and again until it is closed. A round that fails is logged, and
+   * the next one tries again: Java's own schedule would end silently.
+   *
+   * @param what is done, for the log: "watching the members"
+   * @param first pause before the first round
+   * @param pause between two rounds
+   */
+  public static void repeat(
+      ScheduledExecutorService thread,
+      String what,
+      Duration first,
+      Duration pause,
+      Runnable round) {
+    Runnable guarded =
+        () -> {
+          try {
+            round.run();
+          } catch (RuntimeException e) {
+            (thread.isShutdown() ? log.atDebug() : log.atWarn())
+                .addKeyValue("job", what)
+                .setCause(e)
+                .log("a round failed, the next one tries again");
+          }
+        };
+    var unused =
+        thread.scheduleWithFixedDelay(
+            guarded, first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** A thread that keeps no process alive, and that the caller starts. */

@@ -7,16 +7,16 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Looks for members again while one does not answer: all may have moved at once. Thread-safe; works
  * on a thread of its own.
  */
 public final class Rediscovery implements AutoCloseable {
-  private static final long EVERY_SECONDS = 2;
+  private static final Duration EVERY = Duration.ofSeconds(2);
 
   private final NodeConfig config;
   private final RaftNode raft;
@@ -31,8 +31,7 @@ public final class Rediscovery implements AutoCloseable {
     this.peers = peers;
     this.thread = JobThread.open(config.self() + "-discovery");
     if (config.raft().search().isPresent()) {
-      var unused =
-          thread.scheduleWithFixedDelay(this::look, EVERY_SECONDS, EVERY_SECONDS, TimeUnit.SECONDS);
+      JobThread.repeat(thread, "looking for members", EVERY, EVERY, this::look);
     }
   }
 

@@ -7,7 +7,6 @@ import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Asks the other members again and again, on a thread of its own. Thread-safe. */
@@ -28,9 +27,8 @@ final class PeerRounds implements AutoCloseable {
    * @param round one round; is given the other members
    */
   void start(RaftNode raft, Consumer<List<Member>> round) {
-    var unused =
-        timer.scheduleWithFixedDelay(
-            () -> round.accept(others(raft)), 0, every.toMillis(), TimeUnit.MILLISECONDS);
+    JobThread.repeat(
+        timer, "asking the members", Duration.ZERO, every, () -> round.accept(others(raft)));
   }
 
   private List<Member> others(RaftNode raft) {

@@ -10,10 +10,10 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReturningRows implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReturningRows.class);
-  private static final long LOOK_MILLIS = 100;
+  private static final Duration LOOK = Duration.ofMillis(100);
 
   private final NodeDirectory directory;
   private final Replicator replicator;
@@ -43,7 +43,7 @@ public final class ReturningRows implements AutoCloseable {
 
   public void start() {
     if (copy.isPresent()) {
-      var unused = thread.scheduleWithFixedDelay(this::look, 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+      JobThread.repeat(thread, "bringing rows back", Duration.ZERO, LOOK, this::look);
     }
   }
 

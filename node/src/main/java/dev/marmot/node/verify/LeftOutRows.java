@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class LeftOutRows implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LeftOutRows.class);
   private static final Duration WAIT = Duration.ofSeconds(30);
-  private static final long LOOK_SECONDS = 2;
+  private static final Duration LOOK = Duration.ofSeconds(2);
 
   /** Each comparison reads all rows, and a node may be away for days. */
   private static final long LONGEST_PAUSE_SECONDS = 600;
@@ -39,7 +39,7 @@ public final class LeftOutRows implements AutoCloseable {
   private final ScheduledExecutorService thread;
 
   /** Both are confined to that thread. */
-  private long pauseSeconds = LOOK_SECONDS;
+  private long pauseSeconds = LOOK.toSeconds();
 
   private long dueNanos = System.nanoTime();
 
@@ -52,8 +52,7 @@ public final class LeftOutRows implements AutoCloseable {
   }
 
   public void start() {
-    var unused =
-        thread.scheduleWithFixedDelay(this::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+    JobThread.repeat(thread, "looking for rows that were left out", LOOK, LOOK, this::look);
   }
 
   private void look() {
@@ -62,7 +61,7 @@ public final class LeftOutRows implements AutoCloseable {
     }
     try {
       if (schema.uncertain().isEmpty() || compare()) {
-        pauseSeconds = LOOK_SECONDS;
+        pauseSeconds = LOOK.toSeconds();
         return;
       }
     } catch (InterruptedException e) {

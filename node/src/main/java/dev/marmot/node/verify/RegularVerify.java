@@ -13,7 +13,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -60,8 +59,9 @@ public final class RegularVerify implements AutoCloseable {
 
   public void start() {
     if (!every.isZero()) {
-      long pause = Math.max(1, Math.min(MOST_OFTEN.toMillis(), every.toMillis() / 4));
-      var unused = timer.scheduleWithFixedDelay(this::look, pause, pause, TimeUnit.MILLISECONDS);
+      Duration pause =
+          Duration.ofMillis(Math.max(1, Math.min(MOST_OFTEN.toMillis(), every.toMillis() / 4)));
+      JobThread.repeat(timer, "verifying regularly", pause, pause, this::look);
     }
   }
 

@@ -51,9 +51,7 @@ public final class VerifyReadings implements AutoCloseable {
   public VerifyReadings(int self, SqliteReplicaStore store) {
     this.store = store;
     this.thread = JobThread.open("n" + self + "-verify-readings");
-    var unused =
-        thread.scheduleWithFixedDelay(
-            this::expire, LOOK.toMillis(), LOOK.toMillis(), TimeUnit.MILLISECONDS);
+    JobThread.repeat(thread, "ending old readings", LOOK, LOOK, this::expire);
   }
 
   /** When this node last passed the fence of a comparison, or was started. */

@@ -23,6 +23,7 @@ final class DiskRoom {
 
   private final Path directory;
   private volatile @Nullable String shortage;
+  private @Nullable FileStore disk;
 
   DiskRoom(Path directory) {
     this.directory = directory;
@@ -40,7 +41,9 @@ final class DiskRoom {
 
   /** Looks at the disk again. */
   void look() throws IOException {
-    FileStore disk = Files.getFileStore(directory);
+    if (disk == null) {
+      disk = Files.getFileStore(directory); // reads the table of all mounts
+    }
     long reserve = reserve(disk.getTotalSpace());
     long free = disk.getUsableSpace();
     if (shortage == null && free < reserve) {

@@ -3,6 +3,7 @@ package dev.marmot.raft.ratis;
 import dev.marmot.proto.v1.AliveRequest;
 import dev.marmot.proto.v1.PresentAddresses;
 import dev.marmot.raft.Audience;
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,13 +106,12 @@ final class Gossip {
 
   void start() {
     if (options.trust().asksForProof()) {
-      // Ends with the worker, which belongs to the node.
-      var unused =
-          worker.scheduleWithFixedDelay(
-              () -> peers.others().forEach(node -> exchange(peers.to(node), () -> {})),
-              0,
-              EVERY.toMillis(),
-              TimeUnit.MILLISECONDS);
+      JobThread.repeat(
+          worker,
+          "exchanging addresses",
+          Duration.ZERO,
+          EVERY,
+          () -> peers.others().forEach(node -> exchange(peers.to(node), () -> {})));
     }
   }
 

@@ -54,6 +54,14 @@ final class LeaderMessages implements RaftTransport.Followers {
   }
 
   @Override
+  public void rests(RaftGroupId group, NodeId leader, long committed) {
+    groups
+        .log(group)
+        .flatMap(copies::find)
+        .ifPresent(copy -> copy.told(leader, committed, System.nanoTime()));
+  }
+
+  @Override
   public void hungUp(NodeId member) {
     copies.hungUp(member);
   }

@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.TransferRequest;
 import dev.marmot.raft.ChangeException;
 import dev.marmot.raft.ChangeException.Outcome;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -48,7 +49,7 @@ final class Leadership {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SETTLE = Duration.ofSeconds(2);
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(20);
-  private static final long TICK_MILLIS = 250;
+  private static final Duration TICK = Duration.ofMillis(250);
 
   /** In ticks: how often members are asked whether they may lead. */
   private static final int ASK_EVERY = 4;
@@ -90,9 +91,7 @@ final class Leadership {
   }
 
   void start() {
-    // Ends with the timer, which belongs to the node.
-    var unused =
-        timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    JobThread.repeat(timer, "balancing leaders", TICK, TICK, this::tick);
   }
 
   Map<String, PeerHandler> handlers() {
@@ -263,25 +262,20 @@ final class Leadership {
   }
 
   private void tick() {
-    try {
-      if (!logs.leads(LogId.ORDER)) {
-        balancer.notLeading();
-        able.clear();
-      } else if (ticks++ % ASK_EVERY == 0) {
-        members.voters(LogId.ORDER).forEach(this::askWhetherAble);
-      } else if (!moving && able.keySet().containsAll(liveVoters())) {
-        List<Move> moves = balancer.decide(System.nanoTime(), view());
-        if (!moves.isEmpty()) {
-          log.atInfo().addKeyValue("moves", moves.size()).log("spreading leaders");
-          moving = true;
-          next(moves.iterator());
-        }
+    if (!logs.leads(LogId.ORDER)) {
+      balancer.notLeading();
+      able.clear();
+    } else if (ticks++ % ASK_EVERY == 0) {
+      members.voters(LogId.ORDER).forEach(this::askWhetherAble);
+    } else if (!moving && able.keySet().containsAll(liveVoters())) {
+      List<Move> moves = balancer.decide(System.nanoTime(), view());
+      if (!moves.isEmpty()) {
+        log.atInfo().addKeyValue("moves", moves.size()).log("spreading leaders");
+        moving = true;
+        next(moves.iterator());
       }
-      settled = !moving && balancer.atRest();
-    } catch (RuntimeException e) {
-      // An exception would end the schedule silently; balancing is never worth that.
-      log.atWarn().setCause(e).log("balancing leaders failed");
     }
+    settled = !moving && balancer.atRest();
   }
 
   private void askWhetherAble(NodeId node) {

@@ -1,8 +1,10 @@
 package dev.marmot.raft.ratis;
 
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -12,7 +14,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LeadershipGate {
   private static final Logger logger = LoggerFactory.getLogger(LeadershipGate.class);
-  private static final long EVERY_MILLIS = 200;
+  private static final Duration EVERY = Duration.ofMillis(200);
 
   private final Supplier<Set<LogId>> forbidden;
   private volatile boolean drained;
@@ -64,8 +65,7 @@ final class LeadershipGate {
   }
 
   void start() {
-    // Ends with the timer, which belongs to the node.
-    var unused = timer.scheduleWithFixedDelay(this::tick, 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    JobThread.repeat(timer, "keeping from leading", Duration.ZERO, EVERY, this::tick);
   }
 
   /** Whether this node may lead every log. Thread-safe. */
@@ -101,7 +101,7 @@ final class LeadershipGate {
         }
       }
     } catch (RuntimeException e) {
-      // An exception would end the schedule silently; the next round tries again.
+      // Nobody would hear of it where it was hurried; the next round tries again.
       logger.atWarn().setCause(e).log("changing the permission to lead failed");
     }
   }

@@ -1,5 +1,6 @@
 package dev.marmot.raft.ratis;
 
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Retention;
 import dev.marmot.raft.ratis.disk.RaftNames;
@@ -8,7 +9,6 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class LogKeeper {
   private static final Logger logger = LoggerFactory.getLogger(LogKeeper.class);
   private static final Retention NOTHING = new Retention(0, 0);
-  private static final long EVERY_MILLIS = 500;
+  private static final Duration EVERY = Duration.ofMillis(500);
   private static final long PURGE_TIMEOUT_MILLIS = 3000;
 
   private final RaftNames groups;
@@ -69,10 +69,7 @@ final class LogKeeper {
   }
 
   void start() {
-    // Ends with the worker, which belongs to the node.
-    var unused =
-        worker.scheduleWithFixedDelay(
-            this::round, EVERY_MILLIS, EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    JobThread.repeat(worker, "looking after the raft logs", EVERY, EVERY, this::round);
   }
 
   private void round() {
@@ -87,7 +84,7 @@ final class LogKeeper {
       try {
         look(copies.copy(log));
       } catch (IOException | RuntimeException e) {
-        // An exception would end the schedule silently; the next round tries again.
+        // The others are looked after all the same.
         logger.atWarn().addKeyValue("log", log).setCause(e).log("looking after a raft log failed");
       }
     }

@@ -1,19 +1,21 @@
 package dev.marmot.raft.ratis;
 
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.StateFile;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Notices who came and who left, this node included. Confined to the worker thread. */
 final class MemberWatch {
   private static final Logger logger = LoggerFactory.getLogger(MemberWatch.class);
-  private static final long EVERY_MILLIS = 250;
+  private static final Duration EVERY = Duration.ofMillis(250);
 
   private final NodeId self;
   private final StateFile state;
@@ -41,10 +43,7 @@ final class MemberWatch {
   }
 
   void start() {
-    // Ends with the worker, which belongs to the node.
-    var unused =
-        worker.scheduleWithFixedDelay(
-            this::round, EVERY_MILLIS, EVERY_MILLIS, TimeUnit.MILLISECONDS);
+    JobThread.repeat(worker, "watching the members", EVERY, EVERY, this::round);
   }
 
   private void round() {
@@ -63,9 +62,8 @@ final class MemberWatch {
       } else if (removal.isTold()) {
         removal.round(since);
       }
-    } catch (IOException | RuntimeException e) {
-      // An exception would end the schedule silently; the next round tries again.
-      logger.atWarn().setCause(e).log("watching the members failed");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

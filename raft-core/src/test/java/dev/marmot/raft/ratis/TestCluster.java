@@ -20,6 +20,7 @@ import dev.marmot.raft.Retention;
 import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 
@@ -44,6 +46,13 @@ final class TestCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private volatile String name = "test";
+
+  /** Tests that run at the same time in other processes begin elsewhere. */
+  private static final AtomicInteger NEXT_PORT =
+      new AtomicInteger(Integer.getInteger("first.port", 20_000));
+
+  private static final int LAST_PORT = 32_767;
+
   private final Path directory;
   private final int shards;
   private final String host;
@@ -117,19 +126,20 @@ final class TestCluster implements AutoCloseable {
     }
   }
 
+  /**
+   * Each is given out once. They lie below those that systems choose for connections, so that
+   * nobody takes the port of a node that is down.
+   */
   static List<Integer> freePorts(int count, String host) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
     List<Integer> ports = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        ServerSocket socket = new ServerSocket();
-        socket.bind(new InetSocketAddress(host, 0));
-        sockets.add(socket);
+    while (ports.size() < count) {
+      try (ServerSocket socket = new ServerSocket()) {
+        socket.bind(new InetSocketAddress(host, NEXT_PORT.getAndIncrement()));
         ports.add(socket.getLocalPort());
-      }
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
+      } catch (BindException e) {
+        if (NEXT_PORT.get() > LAST_PORT) { // else somebody listens there
+          throw e;
+        }
       }
     }
     return ports;

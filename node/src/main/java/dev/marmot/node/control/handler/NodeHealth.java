@@ -72,7 +72,13 @@ public final class NodeHealth implements AutoCloseable {
 
   /** Ends when the timer is closed, and refuses the next look. */
   private void watch() {
-    look();
+    try {
+      look();
+    } catch (RuntimeException e) {
+      (timer.isShutdown() ? log.atDebug() : log.atWarn())
+          .setCause(e)
+          .log("looking at the state failed");
+    }
     long pause = announced == State.REPLICATING ? CALM_MILLIS : WATCH_MILLIS;
     var unused = timer.schedule(this::watch, pause, TimeUnit.MILLISECONDS);
   }

@@ -55,6 +55,7 @@ final class FollowerAppender extends LogAppenderBase {
 
   private final RaftRpc rpc;
   private final RaftRpc.Links links;
+  private final long term;
   private final AtomicLong lastCallId = new AtomicLong();
   private final AtomicBoolean entriesAwaited = new AtomicBoolean();
   private final AtomicBoolean newsAwaited = new AtomicBoolean();
@@ -90,6 +91,7 @@ final class FollowerAppender extends LogAppenderBase {
     super(division, leader, follower);
     this.rpc = (RaftRpc) getServerRpc();
     this.links = rpc.links(follower.getPeer());
+    this.term = division.getInfo().getCurrentTerm();
   }
 
   RaftGroupId group() {
@@ -129,22 +131,18 @@ final class FollowerAppender extends LogAppenderBase {
 
   // ---- waking
 
-  /** Called for all logs at once: sends a heartbeat, unless the follower has just answered. */
-  void beat() {
-    if (isRunning()) {
-      getLeaderState().checkHealth(getFollower());
-      if (getFollower().getLastRpcResponseTime().elapsedTimeMs() >= JUST_MILLIS) {
-        triggerHeartbeat();
-      }
-      notifyLogAppender();
+  /**
+   * Called for all logs at once: sends a heartbeat, unless the follower has just answered.
+   *
+   * @param rests takes it where it would tell nothing new
+   */
+  void beat(Rests rests) {
+    getLeaderState().checkHealth(getFollower());
+    if (getFollower().getLastRpcResponseTime().elapsedTimeMs() >= JUST_MILLIS
+        && !rests.take(this, links.urgent(), term)) {
+      triggerHeartbeat();
     }
-  }
-
-  /** Called between two beats: repeats what has failed. */
-  void tick() {
-    if (isRunning()) {
-      notifyLogAppender();
-    }
+    notifyLogAppender();
   }
 
   /** The follower's node has called, perhaps after its start: it need not wait for a beat. */
@@ -164,13 +162,35 @@ final class FollowerAppender extends LogAppenderBase {
     }
   }
 
-  private static void await(AtomicBoolean awaited, PeerLink link, Runnable task) {
+  private void await(AtomicBoolean awaited, PeerLink link, Task task) {
     if (awaited.compareAndSet(false, true)) {
       link.execute(
           () -> {
             awaited.set(false);
-            task.run();
+            attempt(task);
           });
+    }
+  }
+
+  /** What an appender does while its node leads. */
+  interface Task {
+    void run() throws RaftLogIOException;
+  }
+
+  /**
+   * Does it, and never throws: the caller's thread serves all logs. Ratis throws when the term has
+   * ended, or the log was closed, a moment ago.
+   */
+  void attempt(Task task) {
+    try {
+      if (isRunning()) {
+        task.run();
+      }
+    } catch (RaftLogIOException | RuntimeException e) {
+      if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
+        logger.atWarn().addKeyValue("appender", this).setCause(e).log("sending begins anew");
+        getLeaderState().restart(this);
+      }
     }
   }
 
@@ -189,21 +209,13 @@ final class FollowerAppender extends LogAppenderBase {
 
   // ---- entries
 
-  private void sendEntries() {
-    if (!isRunning()) {
-      return;
-    }
-    try {
-      AppendEntriesRequestProto request = nextEntries();
-      if (request != null && request.getEntriesCount() > 0) {
-        send(request);
-        notifyLogAppender(); // others may write before the next ones
-      } else if (request != null) {
-        send(links.urgent(), request); // Ratis makes a heartbeat when one is due
-      }
-    } catch (RaftLogIOException | RuntimeException e) {
-      logger.atWarn().addKeyValue("appender", this).setCause(e).log("sending begins anew");
-      getLeaderState().restart(this);
+  private void sendEntries() throws RaftLogIOException {
+    AppendEntriesRequestProto request = nextEntries();
+    if (request != null && request.getEntriesCount() > 0) {
+      send(request);
+      notifyLogAppender(); // others may write before the next ones
+    } else if (request != null) {
+      send(links.urgent(), request); // Ratis makes a heartbeat when one is due
     }
   }
 
@@ -283,7 +295,7 @@ final class FollowerAppender extends LogAppenderBase {
   // ---- heartbeats, and what is committed
 
   private void sendNews() {
-    if (!isRunning() || !hasNews()) {
+    if (!hasNews()) {
       return;
     }
     resetHeartbeatTrigger();

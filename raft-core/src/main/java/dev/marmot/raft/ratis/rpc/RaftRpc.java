@@ -21,7 +21,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -48,7 +47,7 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
   /** How long a candidate waits for a vote; by then the election is over. */
   private static final Duration VOTE = Duration.ofSeconds(3);
 
-  private static final long TICK_MILLIS = 250;
+  private static final Duration TICK = Duration.ofMillis(250);
 
   /** Heartbeats are due twice in a second. Those of all logs leave together. */
   private static final int TICKS_A_BEAT = 2;
@@ -94,18 +93,26 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
   public void start() throws IOException {
     port.service().direct(handlers(), this);
     listener = PeerServer.open(port.host(), port.port(), port.service());
-    var unused =
-        timer.scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    JobThread.repeat(timer, "sending heartbeats", TICK, TICK, this::tick);
   }
 
   private void tick() {
     ticks = (ticks + 1) % TICKS_A_BEAT;
-    appenders.forEach(ticks == 0 ? FollowerAppender::beat : FollowerAppender::tick);
+    Rests rests = new Rests();
+    for (FollowerAppender appender : appenders) {
+      // Between two beats, what has failed is repeated.
+      appender.attempt(ticks == 0 ? () -> appender.beat(rests) : appender::notifyLogAppender);
+    }
+    rests.send();
   }
 
   @Override
   public void came(NodeId member) {
-    appenders.stream().filter(appender -> appender.sendsTo(member)).forEach(FollowerAppender::isUp);
+    for (FollowerAppender appender : appenders) {
+      if (appender.sendsTo(member)) {
+        appender.attempt(appender::isUp);
+      }
+    }
   }
 
   @Override
@@ -120,6 +127,7 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
             request ->
                 gate(request.getServerRequest())
                     .append(request, () -> port.followers().append(server, request))),
+        Rests.handler(server, port.followers()),
         RaftMethod.VOTE.by(
             request -> work(request.getServerRequest(), () -> server.requestVote(request))),
         RaftMethod.STAND.by(
@@ -208,7 +216,7 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
   void committed(RaftGroupId group) {
     for (FollowerAppender appender : appenders) {
       if (appender.group().equals(group)) {
-        appender.notifyLogAppender();
+        appender.attempt(appender::notifyLogAppender);
       }
     }
   }

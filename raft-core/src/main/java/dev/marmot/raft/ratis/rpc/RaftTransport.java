@@ -41,6 +41,9 @@ public final class RaftTransport implements RpcType {
     CompletableFuture<AppendEntriesReplyProto> append(
         RaftServer server, AppendEntriesRequestProto request) throws IOException;
 
+    /** A leader has said that a log rests, and this node's copy agrees. */
+    void rests(RaftGroupId group, NodeId leader, long committed);
+
     /** A member has closed its connection: if it leads, it has probably ended. */
     void hungUp(NodeId member);
   }

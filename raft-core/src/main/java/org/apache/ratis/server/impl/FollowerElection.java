@@ -5,9 +5,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Lets a follower stand for election now, as Ratis' own timer would let it. In a package of Ratis
- * (3.3.0), since nothing outside of it can do that with a question beforehand ("pre-vote"), which
- * spares a leader that others still hear. Stateless.
+ * Decides when a follower stands for election, beside Ratis' own timer. In a package of Ratis
+ * (3.3.0), since nothing outside of it reaches that timer, or stands with a question beforehand
+ * ("pre-vote"), which spares a leader that others still hear. Stateless.
  */
 public final class FollowerElection {
   private FollowerElection() {}
@@ -23,6 +23,32 @@ public final class FollowerElection {
       if (server.getInfo().isFollower() && leader != null && gone.test(leader)) {
         server.getState().setLeader(null, "it has hung up");
       }
+    }
+  }
+
+  /**
+   * A follower takes its leader for alive, as after a heartbeat, if that would tell it nothing new.
+   *
+   * @param committed index of the leader's last entry, which is committed
+   * @return false when it needs a heartbeat
+   */
+  public static boolean hear(
+      RaftServer.Division division, Predicate<RaftPeerId> sender, long term, long committed) {
+    RaftServerImpl server = (RaftServerImpl) division;
+    synchronized (server) {
+      FollowerState follower = server.getRole().getFollowerState().orElse(null);
+      RaftPeerId leader = server.getInfo().getLeaderId();
+      if (follower == null
+          || !server.isRunning()
+          || server.getInfo().getCurrentTerm() != term
+          || leader == null
+          || !sender.test(leader)
+          || server.getRaftLog().getLastCommittedIndex() != committed) {
+        return false;
+      }
+      // The kind of message that does not count as work under way.
+      follower.updateLastRpcTime(FollowerState.UpdateType.REQUEST_VOTE);
+      return true;
     }
   }
 
