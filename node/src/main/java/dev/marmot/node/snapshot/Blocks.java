@@ -12,7 +12,9 @@ import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A snapshot file in blocks of equal size: checksummed one by one, compressed for the way. */
+/**
+ * A snapshot file in blocks of equal size: checksummed one by one, perhaps compressed for the way.
+ */
 final class Blocks {
   /** Uncompressed bytes of a block; the last one may be shorter. */
   static final int SIZE = 256 << 10;
@@ -66,6 +68,15 @@ final class Blocks {
         .build();
   }
 
+  static SnapshotBlock plain(long number, byte[] block) {
+    return SnapshotBlock.newBuilder()
+        .setNumber(number)
+        .setData(UnsafeByteOperations.unsafeWrap(block))
+        .setChecksum(checksum(block))
+        .setPlain(true)
+        .build();
+  }
+
   /**
    * The bytes of a block that came over the network.
    *
@@ -74,11 +85,12 @@ final class Blocks {
   static byte[] unpack(SnapshotBlock block, long number, long checksum) throws IOException {
     byte[] bytes;
     try {
-      bytes = Zstd.decompress(block.getData().toByteArray(), SIZE);
+      byte[] data = block.getData().toByteArray();
+      bytes = block.getPlain() ? data : Zstd.decompress(data, SIZE);
     } catch (ZstdException | IndexOutOfBoundsException e) {
       throw new IOException("block %d of the snapshot came damaged".formatted(number), e);
     }
-    if (block.getNumber() != number || checksum(bytes) != checksum) {
+    if (block.getNumber() != number || bytes.length > SIZE || checksum(bytes) != checksum) {
       throw new IOException("block %d of the snapshot came damaged".formatted(number));
     }
     return bytes;

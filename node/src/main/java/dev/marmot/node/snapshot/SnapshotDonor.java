@@ -92,7 +92,8 @@ public final class SnapshotDonor implements AutoCloseable {
     this.position = position;
     this.thread = JobThread.open("n" + self + "-snapshots");
     this.maker = JobThread.open("n" + self + "-snapshot-maker");
-    var unused = thread.scheduleWithFixedDelay(this::forget, 1, 1, TimeUnit.MINUTES);
+    Duration minute = Duration.ofMinutes(1);
+    JobThread.repeat(thread, "forgetting snapshots", minute, minute, this::forget);
   }
 
   /** What this node answers. */
@@ -128,7 +129,8 @@ public final class SnapshotDonor implements AutoCloseable {
     }
     long number = request.getNumber();
     try {
-      return Blocks.pack(number, Blocks.read(now.file(), number));
+      byte[] block = Blocks.read(now.file(), number);
+      return request.getPlain() ? Blocks.plain(number, block) : Blocks.pack(number, block);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }

@@ -138,12 +138,13 @@ public final class SnapshotFetch {
   private long complete(FileChannel file, SnapshotManifest manifest)
       throws IOException, InterruptedException {
     Deque<Asked> asked = new ArrayDeque<>();
+    CompressionChoice choice = new CompressionChoice();
     long sent = 0;
     for (int number = 0; number < manifest.getBlockChecksumsCount(); number++) {
       progress.accept(
           "%d of %d MiB".formatted(((long) number * Blocks.SIZE) >> 20, manifest.getSize() >> 20));
       if (!isThere(file, number, manifest)) {
-        asked.add(ask(manifest, number));
+        asked.add(ask(manifest, number, choice.isPlain(System.nanoTime())));
         sent++;
       }
       if (asked.size() == AT_ONCE) {
@@ -199,9 +200,13 @@ public final class SnapshotFetch {
     return since.isPresent() ? since : OptionalLong.of(now);
   }
 
-  private Asked ask(SnapshotManifest manifest, int number) {
+  private Asked ask(SnapshotManifest manifest, int number, boolean plain) {
     SnapshotBlockRequest request =
-        SnapshotBlockRequest.newBuilder().setId(manifest.getId()).setNumber(number).build();
+        SnapshotBlockRequest.newBuilder()
+            .setId(manifest.getId())
+            .setNumber(number)
+            .setPlain(plain)
+            .build();
     return new Asked(number, SnapshotDonor.BLOCK.call(donor, request, CALL));
   }
 
