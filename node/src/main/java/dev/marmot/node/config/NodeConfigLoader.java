@@ -55,7 +55,7 @@ public final class NodeConfigLoader {
   private static final int MOST_ROW_BYTES = 128 << 20;
 
   private static final int MOST_SHARDS = 1024;
-  private static final int MOST_INLINE_BYTES = 1 << 20;
+  private static final int MOST_INLINE_BYTES = 256 << 10;
 
   private final ConfigValues values;
 

@@ -140,7 +140,7 @@ class NodeConfigLoaderTest {
             "max-log-entries: must be a whole number from 16 to 2147483647 (got -1)",
             "follow: must be true or false (got maybe)",
             "cluster: must be 1 to 63 letters, digits, dots, dashes or underscores (got a b)",
-            "inline-limit: must be a whole number from 0 to 1048576 (got x)",
+            "inline-limit: must be a whole number from 0 to 262144 (got x)",
             "verify-every: must be a duration such as 30m or 24h, or 0 (got often)",
             "schema-max-hold: must be at least 10ms (got 9ms)",
             "raft-path: must not be empty (got nothing)",

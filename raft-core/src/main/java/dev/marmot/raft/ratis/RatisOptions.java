@@ -14,10 +14,13 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Every setting of Ratis that matters, with its reason. Pure functions. */
 final class RatisOptions {
-  /** Also the largest log entry; our limit on a proposal leaves room for what Raft adds. */
-  private static final int APPENDER_BUFFER_BYTES = 2 << 20;
+  /**
+   * Also the largest log entry, and what each log takes of memory while it rests; our limit on a
+   * proposal leaves room for what Raft adds.
+   */
+  private static final int APPENDER_BUFFER_BYTES = 512 << 10;
 
-  static final int MAX_ENTRY_BYTES = APPENDER_BUFFER_BYTES - (64 << 10);
+  static final int MAX_ENTRY_BYTES = APPENDER_BUFFER_BYTES - (16 << 10);
 
   private RatisOptions() {}
 

@@ -149,7 +149,7 @@ final class OrderedLogsTest {
 
   @Test
   void propose_largeEntries_takenOrRefusedBySize() throws IOException {
-    ByteString large = ByteString.copyFrom(new byte[1_500_000]);
+    ByteString large = ByteString.copyFrom(new byte[RatisOptions.MAX_ENTRY_BYTES]);
     RaftNode follower = cluster.node(cluster.follower(SHARD));
     List<CompletionStage<LogPosition>> proposals = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
@@ -165,7 +165,7 @@ final class OrderedLogsTest {
     assertThatThrownBy(
             () ->
                 follower
-                    .propose(SHARD, ByteString.copyFrom(new byte[2_100_000]))
+                    .propose(SHARD, ByteString.copyFrom(new byte[510_000]))
                     .toCompletableFuture()
                     .join())
         .cause()
@@ -173,16 +173,16 @@ final class OrderedLogsTest {
             ProposalException.class,
             e -> {
               assertThat(e.outcome()).isEqualTo(ProposalException.Outcome.NOT_PROPOSED);
-              assertThat(e).hasMessageContaining("shard 1: the entry has 2100000 bytes");
+              assertThat(e).hasMessageContaining("shard 1: the entry has 510000 bytes");
             });
   }
 
   @Test
   void propose_tooMuchOutstanding_refused() throws IOException {
     RaftNode leader = cluster.node(cluster.leader(SHARD)); // nothing is slowed down on its way
-    ByteString large = ByteString.copyFrom(new byte[950_000]);
+    ByteString large = ByteString.copyFrom(new byte[475_000]);
     List<CompletionStage<LogPosition>> proposals = new ArrayList<>();
-    for (int i = 0; i < 60; i++) {
+    for (int i = 0; i < 120; i++) {
       proposals.add(leader.propose(SHARD, large));
     }
     int refused = 0;
@@ -199,7 +199,7 @@ final class OrderedLogsTest {
         refused++;
       }
     }
-    assertThat(refused).isBetween(1, 59);
+    assertThat(refused).isBetween(1, 119);
     assertThat(cluster.propose(1, SHARD, "still works").index()).isPositive();
   }
 

@@ -17,7 +17,8 @@ public final class EntryBuilder {
   /** Their images, too, are whole in memory where the entry is applied. */
   private static final long MOST_RAW_BYTES = 4 << 20;
 
-  private static final int MOST_BYTES = 512 << 10;
+  /** With the largest record behind them, so many fit an entry of the log. */
+  private static final int MOST_BYTES = 96 << 10;
 
   private EntryBuilder() {}
 

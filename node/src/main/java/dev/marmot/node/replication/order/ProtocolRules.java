@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
   /** What every node runs. */
   public static final ProtocolRules ALL =
-      new ProtocolRules(100_000, Slicer.PIECE_BYTES, 1 << 20, planted());
+      new ProtocolRules(100_000, Slicer.PIECE_BYTES, 384 << 10, planted());
 
   /** None, except where scripts/torture shows that it notices a rule that is left out. */
   private static Set<Rule> planted() {

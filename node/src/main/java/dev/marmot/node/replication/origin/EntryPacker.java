@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * Packs chunks that go to the same shard at the same moment into entries. Confined to one thread.
  */
 public final class EntryPacker {
-  private static final int MOST_BYTES = 1 << 20;
+  private static final int MOST_BYTES = 384 << 10;
 
   private final Map<Integer, Draft> open = new TreeMap<>();
   private final List<Entry> full = new ArrayList<>();
