@@ -456,6 +456,7 @@
                     <ignoreClass>org.apache.ratis.util.AtomicFileOutputStream</ignoreClass>
                     <ignoreClass>org.apache.ratis.util.AwaitForSignal</ignoreClass>
                     <ignoreClass>org.apache.ratis.util.AwaitToRun</ignoreClass>
+                    <ignoreClass>org.apache.ratis.util.JmxRegister</ignoreClass>
                   </ignoreClasses>
                   <scopes>
                     <scope>compile</scope>

@@ -236,6 +236,20 @@
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+            <configuration>
+              <excludedGroups>alone</excludedGroups>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- These fill both processors by themselves, or judge how soon something happens. -->
+            <id>alone</id>
+            <goals>
+              <goal>integration-test</goal>
+            </goals>
+            <configuration>
+              <forkCount>1</forkCount>
+              <groups>alone</groups>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -273,6 +287,7 @@
                     <exclude>org/apache/ratis/util/AtomicFileOutputStream.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>
+                    <exclude>org/apache/ratis/util/JmxRegister.class</exclude>
                   </excludes>
                 </filter>
                 <filter>

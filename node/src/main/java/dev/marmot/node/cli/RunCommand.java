@@ -125,7 +125,10 @@ final class RunCommand implements Callable<Integer> {
       throws InterruptedException {
     Thread atExit = new Thread(() -> stop(log, pane, node), config.self() + "-shutdown");
     Runtime.getRuntime().addShutdownHook(atExit);
-    node.awaitTermination();
+    try (HeapTrim trim = new HeapTrim()) {
+      trim.start();
+      node.awaitTermination();
+    }
     forget(atExit);
   }
 

@@ -2,6 +2,7 @@ package dev.marmot.node.demo;
 
 import dev.marmot.node.NodeLauncher;
 import dev.marmot.node.RunningNode;
+import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
@@ -11,8 +12,11 @@ import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.local.LocalFolder;
 import dev.marmot.node.local.LocalPorts;
+import dev.marmot.node.start.Starting;
 import dev.marmot.sqlite.sample.SampleShop;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -22,7 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Two nodes in this process that replicate one order: what a node does at its start, so that the
+ * Two nodes in this process that replicate one order: what a node does at its starts, so that the
  * Java machine can archive the classes that this loads and later starts take half the time.
  * Confined to the main thread.
  */
@@ -46,7 +50,11 @@ public final class WarmUp {
         SampleShop.create(folder.createNode(id));
         nodes.push(launcher.start(config(folder, ports, id), what -> {}));
       }
-      replicate(folder, config(folder, ports, NODES), nodes.element());
+      NodeConfig last = config(folder, ports, NODES);
+      replicate(folder, last, nodes.element());
+      nodes.pop().close(); // a restart reads logs, and asks the others what they know
+      nodes.push(launcher.start(last, what -> {}));
+      replicate(folder, last, nodes.element());
     } finally {
       nodes.forEach(RunningNode::close);
       folder.deleteIfTemporary();
@@ -68,7 +76,9 @@ public final class WarmUp {
 
   private static void replicate(LocalFolder folder, NodeConfig config, RunningNode node)
       throws IOException {
-    try (PaneServer pane = PaneServer.open("warm-up", config.pane(), node.control());
+    Starting starting = new Starting(config);
+    starting.became(node.control());
+    try (PaneServer pane = PaneServer.open("warm-up", config.pane(), starting);
         PaneClient client = PaneClient.open(config.pane().bind(), AuthKey.NONE);
         SampleShop shop = SampleShop.open(folder.database(NODES))) {
       long deadline = System.nanoTime() + AT_MOST.toNanos();
@@ -84,8 +94,19 @@ public final class WarmUp {
         }
         LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
       }
-      shop.placeOrder("warm-up", 1, List.of(1, 2));
+      shop.placeOrder("warm-up " + System.nanoTime(), 1, List.of(1, 2));
       var unused = client.barrier(AT_MOST);
+      probe(config.pane().bind());
+    }
+  }
+
+  /** As whoever has started a node does. */
+  private static void probe(Address pane) throws IOException {
+    try (Socket socket = new Socket(pane.host(), pane.port())) {
+      socket.setSoTimeout((int) AT_MOST.toMillis());
+      String request = "GET /readyz HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.formatted(pane).getBytes(StandardCharsets.US_ASCII));
+      var unused = socket.getInputStream().readAllBytes();
     }
   }
 }

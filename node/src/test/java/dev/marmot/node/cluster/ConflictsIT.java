@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What lost is listed on every node, and what a node cannot store appears once it can. */
+@Tag("alone")
 class ConflictsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
