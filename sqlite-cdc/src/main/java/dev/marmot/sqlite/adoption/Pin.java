@@ -5,6 +5,8 @@ import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +26,17 @@ public final class Pin implements AutoCloseable {
   /** Asking for the size costs about as much as moving on, so only every so many moves do it. */
   private static final int MOVES = 8;
 
+  private static final long RESTART_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(300);
+
   private final long frameBytes;
   private PinnedReader held;
   private PinnedReader spare;
   private @Nullable Header header;
   private int moves;
+
+  /** Frames that the log had then. */
+  private long waitedInVain;
 
   private Pin(long frameBytes, PinnedReader held, PinnedReader spare) {
     this.frameBytes = frameBytes;
@@ -61,11 +69,42 @@ public final class Pin implements AutoCloseable {
     Header now = move(known);
     moves++;
     if (now.equals(known) && moves % MOVES == 0 && frameBytes * spare.frames() >= MOST_WAL_BYTES) {
+      long before = spare.frames();
+      checkpoint(); // most is copied while the state is still held
       letGo();
-      Statements.execute(spare.connection(), "PRAGMA main.wal_checkpoint(PASSIVE)");
+      checkpoint();
+      awaitRestart(before);
       return move(known);
     }
     return now;
+  }
+
+  private void checkpoint() throws SQLException {
+    Statements.execute(spare.connection(), "PRAGMA main.wal_checkpoint(PASSIVE)");
+  }
+
+  /**
+   * Nobody catches up with an application that commits without a pause. But it makes a checkpoint
+   * itself after its next commit, and starts the log anew with the one after that. Where that does
+   * not happen, as beside a long reader, it is not waited for until the log has grown as much
+   * again.
+   *
+   * @param before frames in the log a moment ago
+   */
+  private void awaitRestart(long before) throws SQLException {
+    long frames = spare.frames();
+    if (frames <= before || frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES) {
+      return;
+    }
+    long begin = System.nanoTime();
+    waitedInVain = frames;
+    while (System.nanoTime() - begin < RESTART_NANOS) {
+      if (spare.frames() < frames) {
+        waitedInVain = 0;
+        return;
+      }
+      LockSupport.parkNanos(LOOK_NANOS); // nobody tells
+    }
   }
 
   private Header move(Header known) throws SQLException {

@@ -3,13 +3,17 @@ package dev.marmot.sqlite.adoption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,6 +83,32 @@ class PinTest {
     assertThat(lost).isZero();
     assertThat(Files.size(directory.resolve("shop.db-wal")))
         .isBetween(Pin.MOST_WAL_BYTES / 2, Pin.MOST_WAL_BYTES + (1 << 20));
+  }
+
+  @Test
+  void writeAheadLog_startsAnew_besideAnApplicationThatNeverPauses() throws Exception {
+    run("PRAGMA synchronous=OFF", "CREATE TABLE big(id INTEGER PRIMARY KEY, x BLOB)");
+    Header known = Header.read(application);
+    pin.renew(known);
+    FutureTask<Boolean> writing =
+        new FutureTask<>(
+            () -> {
+              try (Query insert = new Query(application, "INSERT INTO big(x) VALUES(1)")) {
+                for (int i = 0; i < 60_000; i++) { // thirty times what the log should have
+                  insert.update();
+                }
+              }
+              return true;
+            });
+    new Thread(writing).start();
+    while (!writing.isDone()) {
+      pin.renew(known);
+    }
+    assertThat(writing.get()).isTrue();
+    try (InputStream wal = Files.newInputStream(directory.resolve("shop.db-wal"))) {
+      // The header counts how often the log has begun: sqlite.org/fileformat.html, section 4.1.
+      assertThat(ByteBuffer.wrap(wal.readNBytes(16)).getInt(12)).isGreaterThanOrEqualTo(4);
+    }
   }
 
   private String namesThen() throws SQLException {
