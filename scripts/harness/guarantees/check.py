@@ -110,7 +110,8 @@ class Run:
             if self.anomalies:
                 break
         if (took := took or self.health.recover(kind)) > self.chosen.recovery:
-            self.anomalies.append(Anomaly("slow", f"all replicated only {took:.1f} s after the last fault: {kind}"))
+            self.anomalies.append(Anomaly(
+                "slow", f"all replicated only {took:.1f} s after the last fault: {kind}; {self.health.steps}"))
         cluster.finish(cluster.writers + cluster.blogs, "stop-writing")
         for node in cluster.nodes:
             called = time.monotonic()

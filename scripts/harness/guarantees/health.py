@@ -10,7 +10,7 @@ from .history import Anomaly
 
 # For this load; the heap is 256 MiB.
 BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000}
-ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*")
+ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*(?:\n[a-z]\S*(?:Exception|Error).*(?:\n\tat .*){0,4})?")
 
 
 class Health:
@@ -19,6 +19,7 @@ class Health:
     def __init__(self, cluster):
         self.cluster = cluster
         self.recoveries = []  # kind of the fault, and seconds
+        self.steps = ""  # of the last recovery
         self.most = dict.fromkeys(BOUNDS, 0)
         self.excuses = collections.defaultdict(list)
 
@@ -34,7 +35,7 @@ class Health:
     def recover(self, kind, since=None):
         """Returns the seconds from then, or now, until all replicate; a start of Java is among them."""
         begin = since or time.monotonic()
-        self.cluster.await_replicating()
+        self.steps = self.cluster.await_replicating()
         self.recoveries.append((kind, time.monotonic() - begin))
         for node in self.cluster.nodes:
             own = next(member for member in node.status()["members"] if member["node"] == node.number)
@@ -52,6 +53,6 @@ class Health:
             maps = pathlib.Path(f"/proc/{node.process.pid}/maps").read_text("utf-8")
             found += [Anomaly("unbounded", f"a kill of {node.name} would leave {name}")
                       for name in set(re.findall(r"(?m)\S*libsqlitejdbc.so$", maps))]
-        return found + [Anomaly("error", f"{node.name}: {line[0][:300]}")
+        return found + [Anomaly("error", f"{node.name}: {line[0][:900]}")
                         for node in self.cluster.nodes for line in ERROR.finditer(node.said())
                         if not any(line.start() in excuse for excuse in self.excuses[node.number])]

@@ -2,6 +2,7 @@
 import json
 import os
 import sys
+import time
 
 from .. import cluster, power
 from ..node import SCRIPTS, wait
@@ -80,11 +81,16 @@ class LoadedCluster(cluster.Cluster):
         return [self.writers[index], self.blogs[index], self.readers[index]]
 
     def await_replicating(self, limit=120):
-        """Returns when every node has what was committed anywhere until now."""
-        self.await_ready(limit=limit)
+        """Returns when every node has what was committed anywhere until now, and says when each step was over."""
+        begin, steps = time.monotonic(), []
+        for node in self.nodes:
+            self.await_ready(node, limit=limit)
+            steps.append(f"{node.name} ready at {time.monotonic() - begin:.1f} s")
         for node in self.nodes:
             wait(lambda n=node: n.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
+            steps.append(f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s")
         self.await_ready(limit=limit)
+        return ", ".join(steps)
 
     def lose_power(self, index, random):
         """Of the server of a node; whether the node was alive until then."""

@@ -1,4 +1,6 @@
 """One transaction of very many rows, while another node's application goes on writing."""
+import os
+import sqlite3
 import time
 
 from ..cluster import Cluster, new_nodes
@@ -6,15 +8,38 @@ from ..node import wait
 from . import complete, report
 from .writers import TABLE, Writers, at, times
 
-SCHEMA = """
-CREATE TABLE bulk(id INTEGER PRIMARY KEY, name TEXT, n INTEGER, body TEXT);
-CREATE INDEX bulk_name ON bulk(name); CREATE INDEX bulk_n ON bulk(n);
-CREATE INDEX bulk_both ON bulk(n, name); CREATE INDEX bulk_body ON bulk(body);
-"""
+BULK = "CREATE TABLE bulk(id INTEGER PRIMARY KEY, name TEXT, n INTEGER, body TEXT);"
+INDEXES = [f"CREATE INDEX bulk_{i} ON bulk({columns});" for i, columns in enumerate(("name", "n", "n, name", "body"))]
+SCHEMA = BULK + "".join(INDEXES)
 INSERT = """INSERT INTO bulk(name, n, body) WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < ?)
     SELECT hex(randomblob(10)), random() % 100000, hex(randomblob(50)) FROM c"""
+PART = 1000  # rows; about what fits into the time for which Marmot holds the lock
 RESTS = 0.010  # seconds between two writes
 LONGEST_WAIT = 300  # milliseconds, of 999 in 1,000 writes
+
+
+def _timed(db, *statement):
+    started = time.perf_counter()
+    db.execute(*statement)
+    return time.perf_counter() - started
+
+
+def _plain(path, schema):
+    db = sqlite3.connect(path, isolation_level=None)
+    db.executescript("PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL; PRAGMA cache_size=-131072;" + schema)
+    return db
+
+
+def floors(home, rows):
+    """What SQLite alone needs for one file: in transactions that are short enough, and with the indexes afterwards."""
+    db = _plain(os.path.join(home, "parts.db"), SCHEMA)
+    parts = [_timed(db, INSERT, (PART,)) for _ in range(rows // PART)]
+    report(f"SQLite alone, one file, transactions of {PART} rows",
+           f"{sum(parts):.1f} s; the median one takes {1000 * at(sorted(parts), 50):.0f} ms")
+    db = _plain(os.path.join(home, "late.db"), BULK)
+    filled, indexes = _timed(db, INSERT, (rows,)), [_timed(db, index) for index in INDEXES]
+    report("SQLite alone, one file, the indexes after the rows",
+           f"{filled + sum(indexes):.1f} s; one index holds the lock for up to {max(indexes):.1f} s")
 
 
 def run(home, options):
@@ -43,3 +68,4 @@ def run(home, options):
         report("longest time that Marmot held the lock",
                ", ".join(f"{node.status()['longestApplyMillis']} ms" for node in nodes[1:]))
         report("peak memory of the three nodes", ", ".join(f"{n.memory('VmHWM'):.0f} MiB" for n in nodes))
+    floors(home, rows)
