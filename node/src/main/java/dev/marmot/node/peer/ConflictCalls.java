@@ -103,7 +103,7 @@ public final class ConflictCalls {
         .setReason(conflict.reason().name())
         .setLosingOrigin(conflict.losingOrigin())
         .setWinningOrigin(conflict.winningOrigin())
-        .setImage(ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(conflict.images())))
+        .setImage(ByteString.copyFrom(ChangeSetCodec.encode(conflict.images())))
         .build();
   }
 

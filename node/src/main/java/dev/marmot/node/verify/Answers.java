@@ -71,6 +71,6 @@ final class Answers {
           keys.add(new RowImage(row.shape(), row.key(), List.of(), true, false, row.keyHash()));
           reply.addHashes(reading.hash(row));
         });
-    return reply.setKeys(ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(keys))).build();
+    return reply.setKeys(ByteString.copyFrom(ChangeSetCodec.encode(keys))).build();
   }
 }

@@ -70,7 +70,7 @@ final class Repair {
       List<RowImage> keys = differing(difference, healer, others, lackingOnly, part, parts);
       for (int from = 0; from < keys.size(); from += BATCH) {
         List<RowImage> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
-        ByteString frame = ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(batch));
+        ByteString frame = ByteString.copyFrom(ChangeSetCodec.encode(batch));
         long logged = round.calls().resend(healer, frame).join().getRows();
         sent += lackingOnly ? batch.size() : logged; // the table may have another name by now
       }

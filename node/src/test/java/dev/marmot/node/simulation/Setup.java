@@ -64,6 +64,7 @@ record Setup(
             window,
             pick(more, 1, 16 << 20, 16 << 20),
             pick(more, 1, 1, OriginOptions.DEFAULT.gatherRows()),
+            shards == window ? OriginOptions.DEFAULT.mostGatherMillis() : 0, // no draw of its own
             new CaptureLimits(captureRows, pick(more, 100, 16 << 20, 16 << 20)),
             inlineLimit,
             Duration.ofMillis(100));

@@ -34,6 +34,7 @@ record Trial(Coverage coverage, Optional<Throwable> failure) {
             origin.window(),
             origin.windowBytes(),
             origin.gatherRows(),
+            origin.mostGatherMillis(),
             new CaptureLimits(50_000, 16 << 20),
             origin.inlineLimit(),
             origin.retryAfter());

@@ -31,8 +31,13 @@ final class NeighbourRows {
     return Math.max(1, Math.min(MOST_ROWS, MOST_VALUES / values));
   }
 
-  /** What does not fill a statement is left to be written row by row. */
-  static void write(List<ReplicaRow> rows) throws SQLException {
+  /**
+   * What does not fill a statement is left to be written row by row.
+   *
+   * @return how many rows are written
+   */
+  static int write(List<ReplicaRow> rows) throws SQLException {
+    int written = 0;
     Map<TableWriter, List<TableRow>> waiting = new HashMap<>();
     for (ReplicaRow any : rows) {
       if (any instanceof TableRow row && isPlain(row)) {
@@ -44,11 +49,13 @@ final class NeighbourRows {
         if (run.size() == row.table().together()) {
           if (row.table().writeAll(run.stream().map(TableRow::image).toList())) {
             run.forEach(TableRow::wasWritten);
+            written += run.size();
           }
           run.clear();
         }
       }
     }
+    return written;
   }
 
   private static boolean isPlain(TableRow row) {

@@ -27,6 +27,8 @@ import java.util.function.Consumer;
 
 /** One apply transaction on the write connection. Confined to the applier thread. */
 public final class SqliteTransaction implements ApplyTransaction {
+  private static final int MANY_ROWS = 500;
+
   private final WriteSide side;
   private final Consumer<ReplicaState> publish;
   private final NextState next;
@@ -34,6 +36,8 @@ public final class SqliteTransaction implements ApplyTransaction {
   private final RowContext rows;
   private final List<WriterEntry> writers = new ArrayList<>();
   private OptionalLong freedNanos = OptionalLong.empty();
+  private int neighbours;
+  private int others;
 
   public SqliteTransaction(WriteSide side, ReplicaState before, Consumer<ReplicaState> publish) {
     this.side = side;
@@ -81,7 +85,9 @@ public final class SqliteTransaction implements ApplyTransaction {
   @Override
   public void writeAhead(List<ReplicaRow> plain) {
     if (side.watcher() == null) { // else each row is read before it is written
-      open.run("write rows", () -> NeighbourRows.write(plain));
+      int written = open.get("write rows", () -> NeighbourRows.write(plain));
+      neighbours += written;
+      others += plain.size() - written;
     }
   }
 
@@ -222,6 +228,9 @@ public final class SqliteTransaction implements ApplyTransaction {
           side.books().add(writers);
           side.books().save(next.term, next.position, next.windowStart);
           side.keys().reserve(next.minEpoch.keySet());
+          if (neighbours > MANY_ROWS + others) {
+            WriteSettings.trimCache(side.connection());
+          }
           side.commit();
         });
     freedNanos = OptionalLong.of(System.nanoTime());

@@ -12,6 +12,8 @@ final class WriteSettings {
   private static final long CACHE_BYTES =
       Math.max(32L << 20, Math.min(128L << 20, memoryBytes() / 64));
 
+  private static final long TRIMMED_BYTES = 2 << 20;
+
   private WriteSettings() {}
 
   private static long memoryBytes() {
@@ -23,6 +25,19 @@ final class WriteSettings {
     Statements.execute(connection, "PRAGMA synchronous=NORMAL");
     // Large transactions into tables with indexes touch many pages: with SQLite's usual 2 MiB
     // they would be written and read again while the write lock is held.
-    Statements.execute(connection, "PRAGMA cache_size=-" + (CACHE_BYTES >> 10));
+    cache(connection, CACHE_BYTES);
+  }
+
+  /**
+   * Frees the cache of all but the newest pages. Pages that were filled with neighbouring rows are
+   * not needed again, and fresh memory for the next ones costs a page fault each.
+   */
+  static void trimCache(Connection connection) throws SQLException {
+    cache(connection, TRIMMED_BYTES);
+    cache(connection, CACHE_BYTES);
+  }
+
+  private static void cache(Connection connection, long bytes) throws SQLException {
+    Statements.execute(connection, "PRAGMA main.cache_size=-" + (bytes >> 10));
   }
 }

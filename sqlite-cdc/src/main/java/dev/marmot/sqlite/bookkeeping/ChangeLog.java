@@ -135,7 +135,9 @@ public final class ChangeLog implements AutoCloseable {
     return Statements.number(connection, "SELECT last_insert_rowid()");
   }
 
-  /** Logs the key of one row of the log as that of a row that is {@linkplain #withdrawn gone}. */
+  /**
+   * Logs the key of one row of the log as that of a row that is {@linkplain Cause#withdrawn gone}.
+   */
   public static void withdraw(Connection connection, long seq) throws SQLException {
     copy(connection, HookSql.WITHDRAWN + "+abs(tbl)%" + HookSql.RESENT, seq);
   }
@@ -188,27 +190,39 @@ public final class ChangeLog implements AutoCloseable {
     return Math.abs(row.number(1)) % HookSql.RESENT;
   }
 
-  /** Whether an INSERT made this row of the log: its table's number is negative. */
-  public static boolean inserted(Query.Row row) throws SQLException {
-    return row.number(1) < 0;
-  }
-
-  /** Whether an INSERT made this row of the log for which SQLite chose the declared key. */
-  public static boolean numbered(Query.Row row) throws SQLException {
-    return row.number(1) <= -HookSql.NUMBERED;
-  }
-
-  /** Whether Marmot made this row of the log to send a row that was there. */
-  public static boolean resent(Query.Row row) throws SQLException {
-    return row.number(1) >= HookSql.RESENT && !withdrawn(row);
+  /** How a row of the log came about. */
+  public static Cause cause(Query.Row row) throws SQLException {
+    return new Cause(row.number(1));
   }
 
   /**
-   * Whether Marmot made this row of the log to say that nothing is under the key, though a row is:
-   * it is too large to be sent.
+   * How a row of the log came about. Immutable.
+   *
+   * @param table the number of its table, with what the hooks or Marmot add to it
    */
-  public static boolean withdrawn(Query.Row row) throws SQLException {
-    return row.number(1) >= HookSql.WITHDRAWN;
+  public record Cause(long table) {
+    /** Whether an INSERT made it. */
+    public boolean inserted() {
+      return table < 0;
+    }
+
+    /** Whether an INSERT made it for which SQLite chose the declared key. */
+    public boolean numbered() {
+      return table <= -HookSql.NUMBERED;
+    }
+
+    /** Whether Marmot made it to send a row that was there. */
+    public boolean resent() {
+      return table >= HookSql.RESENT && !withdrawn();
+    }
+
+    /**
+     * Whether Marmot made it to say that nothing is under the key, though a row is: it is too large
+     * to be sent.
+     */
+    public boolean withdrawn() {
+      return table >= HookSql.WITHDRAWN;
+    }
   }
 
   /** The key that one row of the log names. */

@@ -185,11 +185,12 @@ public final class CaptureSide implements AutoCloseable {
     long maxSeq = 0;
     long cost = 0;
     int most = tail.fits ? limits.rows() : limits.part();
+    ChangedRows stored = new ChangedRows(List.copyOf(tail.changed.values()));
     for (Map.Entry<RowKey, Changed> entry : tail.changed.entrySet()) {
       Changed changed = entry.getValue();
       long hash = changed.table().keyHash(entry.getKey());
       boolean over = kept && keptAway.from(entry.getKey(), hash);
-      StoredRow row = changed.table().find(changed);
+      StoredRow row = stored.next();
       long large = row == null ? 0 : row.tooLarge(); // its bytes
       if (large > 0 && !changed.withdrawn()) {
         tooLarge.add(heldBack(entry.getKey(), changed, large));
@@ -238,7 +239,7 @@ public final class CaptureSide implements AutoCloseable {
               if (table != null && !tracker.changeLog().largeKey(row)) {
                 RowKey key = table.rowKey(tracker.changeLog().key(row, table.keyArity()));
                 Changed changed = over.remove(key);
-                if (changed != null && ChangeLog.inserted(row)) {
+                if (changed != null && ChangeLog.cause(row).inserted()) {
                   long hash = table.keyHash(key);
                   rows.add(table.image(changed, null, hash, kept && keptAway.from(key, hash)));
                 }
@@ -316,10 +317,11 @@ public final class CaptureSide implements AutoCloseable {
             return false;
           }
           keyBytes += before == null ? rowKey.canonical().length : 0;
-          boolean inserted = before == null ? ChangeLog.inserted(row) : before.inserted();
-          boolean resent = ChangeLog.resent(row) && (before == null || before.resent());
-          boolean withdrawn = ChangeLog.withdrawn(row) || (before != null && before.withdrawn());
-          boolean movable = before == null ? table.choseKey(row) : before.movable();
+          ChangeLog.Cause cause = ChangeLog.cause(row);
+          boolean inserted = before == null ? cause.inserted() : before.inserted();
+          boolean resent = cause.resent() && (before == null || before.resent());
+          boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());
+          boolean movable = before == null ? table.choseKey(cause) : before.movable();
           long first = before == null ? seq : before.first();
           changed.put(
               rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, movable));

@@ -66,13 +66,13 @@ final class CaptureTable implements AutoCloseable {
     return keys.keyHash(key.canonical());
   }
 
-  @Nullable StoredRow find(Changed changed) throws SQLException {
-    return reader.find(changed.key);
+  RowReader reader() {
+    return reader;
   }
 
   /** Whether SQLite chose the key of the row that a row of the log is about. */
-  boolean choseKey(Query.Row row) throws SQLException {
-    return shape.rowidKey() ? ChangeLog.inserted(row) : ChangeLog.numbered(row);
+  boolean choseKey(ChangeLog.Cause cause) {
+    return shape.rowidKey() ? cause.inserted() : cause.numbered();
   }
 
   /**

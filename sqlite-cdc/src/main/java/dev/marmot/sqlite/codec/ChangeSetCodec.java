@@ -9,6 +9,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,37 +26,18 @@ public final class ChangeSetCodec {
   /** Most uncompressed bytes of one frame; what claims more is refused on both sides. */
   public static final int MAX_RAW_BYTES = 256 << 20;
 
-  /** Most bytes of a frame, so that it fits a raft log entry with what surrounds it. */
-  public static final int MAX_FRAME_BYTES = 1_400_000;
-
   // Level 1: rows are small and repetitive, higher levels cost more time than they save bytes.
   private static final int LEVEL = 1;
 
   private ChangeSetCodec() {}
 
   /**
-   * Compresses one piece of a change set.
+   * Compresses rows.
    *
-   * @throws CodecException when the frame would exceed {@link #MAX_FRAME_BYTES}
+   * @throws CodecException when they take more than {@link #MAX_RAW_BYTES}
    */
   public static byte[] encode(List<RowImage> rows) {
-    byte[] frame = encodeUnbounded(rows);
-    if (frame.length > MAX_FRAME_BYTES) {
-      throw new CodecException(
-          "cannot encode a row of table "
-              + rows.get(0).table()
-              + ": it takes "
-              + frame.length
-              + " bytes compressed and at most "
-              + MAX_FRAME_BYTES
-              + " fit a log entry; shorten its values, or exclude the table");
-    }
-    return frame;
-  }
-
-  /** Compresses rows that stay in this file (parked, held, conflicts), whatever their size. */
-  public static byte[] encodeUnbounded(List<RowImage> rows) {
-    List<Group> groups = groups(rows);
+    List<Group> groups = byShape(rows).stream().map(Group::new).toList();
     long size = groups.stream().mapToLong(group -> RowEncoder.fieldSize(group.size)).sum();
     if (size > MAX_RAW_BYTES) {
       throw new CodecException(
@@ -82,10 +64,22 @@ public final class ChangeSetCodec {
    * @throws IllegalStateException when this process has too little memory for them
    */
   public static List<RowImage> decode(byte[] frame) {
-    return decode(frame, MAX_RAW_BYTES);
+    return read(frame, MAX_RAW_BYTES).rows();
   }
 
-  static List<RowImage> decode(byte[] frame, int maxRawBytes) {
+  /** The same with their size. */
+  public static Decoded read(byte[] frame) {
+    return read(frame, MAX_RAW_BYTES);
+  }
+
+  /**
+   * The rows of a frame. Immutable.
+   *
+   * @param bytes about as {@link Slicer#rawBytes} counts them
+   */
+  public record Decoded(List<RowImage> rows, long bytes) {}
+
+  static Decoded read(byte[] frame, int maxRawBytes) {
     long claimed = frame.length == 0 ? -1 : Zstd.getFrameContentSize(frame);
     if (claimed < 0 || claimed > maxRawBytes) {
       throw new CodecException(
@@ -111,7 +105,18 @@ public final class ChangeSetCodec {
     }
   }
 
-  private static List<Group> groups(List<RowImage> rows) {
+  /** The rows without their values, in the order in which a frame of them is decoded. */
+  public static List<RowImage> outlines(List<RowImage> rows) {
+    List<RowImage> outlines = new ArrayList<>(rows.size());
+    for (List<RowImage> same : byShape(rows)) {
+      for (int i = 0; i < same.size(); i++) {
+        outlines.add(same.get(i).with(List.of()));
+      }
+    }
+    return outlines;
+  }
+
+  private static Collection<List<RowImage>> byShape(List<RowImage> rows) {
     Map<TableShape, List<RowImage>> byShape = new LinkedHashMap<>();
     TableShape shape = null;
     List<RowImage> same = null;
@@ -122,7 +127,7 @@ public final class ChangeSetCodec {
       }
       same.add(image);
     }
-    return byShape.values().stream().map(Group::new).toList();
+    return byShape.values();
   }
 
   /**

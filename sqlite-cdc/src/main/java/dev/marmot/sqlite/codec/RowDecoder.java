@@ -27,11 +27,15 @@ final class RowDecoder {
   private static final int TABLE = (ChangeSetRows.TABLES_FIELD_NUMBER << 3) | BYTES;
   private static final int ROW = (TableRows.ROWS_FIELD_NUMBER << 3) | BYTES;
 
+  /** What a value takes in memory at least, beyond its bytes in the message. */
+  private static final int VALUE_BYTES = 10;
+
   private final byte[] raw;
   private final CodedInputStream in;
   private final List<RowImage> rows = new ArrayList<>();
   private final List<SqliteValue> key = new ArrayList<>();
   private final List<SqliteValue> values = new ArrayList<>();
+  private long valuesRead;
 
   RowDecoder(byte[] raw) {
     this.raw = raw;
@@ -44,7 +48,7 @@ final class RowDecoder {
    * @throws IOException when the bytes are no such message
    * @throws CodecException when a row does not fit its shape
    */
-  List<RowImage> read() throws IOException {
+  ChangeSetCodec.Decoded read() throws IOException {
     while (findNext(TABLE)) {
       int outer = in.pushLimit(in.readRawVarint32());
       TableShape shape = shape(in.getTotalBytesRead(), in.getBytesUntilLimit());
@@ -53,7 +57,7 @@ final class RowDecoder {
       }
       in.popLimit(outer);
     }
-    return rows;
+    return new ChangeSetCodec.Decoded(rows, raw.length + VALUE_BYTES * valuesRead);
   }
 
   private boolean findNext(int wanted) throws IOException {
@@ -116,6 +120,7 @@ final class RowDecoder {
     }
     in.popLimit(outer);
     checkFits(shape, tombstone);
+    valuesRead += key.size() + values.size();
     return new RowImage(
         shape, copy(key), copy(values), tombstone, over, keyHash, inserted, resent, movable);
   }

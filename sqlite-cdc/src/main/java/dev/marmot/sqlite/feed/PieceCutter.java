@@ -64,7 +64,7 @@ final class PieceCutter {
   private void cut(boolean last) {
     FeedPiece.Builder piece = head.toBuilder().setLast(last).setOperations(operations.toString());
     if (hasRows()) {
-      piece.setRows(ByteString.copyFrom(ChangeSetCodec.encodeUnbounded(images)));
+      piece.setRows(ByteString.copyFrom(ChangeSetCodec.encode(images)));
     }
     pieces.accept(piece.build());
     images.clear();

@@ -16,7 +16,7 @@ final class Images {
   }
 
   static byte[] bytes(List<RowImage> images) {
-    return ChangeSetCodec.encodeUnbounded(images);
+    return ChangeSetCodec.encode(images);
   }
 
   static RowImage of(byte[] bytes) {

@@ -29,6 +29,7 @@ public final class RowReader implements AutoCloseable {
   private final long mostBytes;
   private final int keys;
   private final CastQuery find;
+  private final CastQuery logged;
 
   /**
    * @param mostBytes rows with more bytes are not read: only their key and their size are known
@@ -40,6 +41,7 @@ public final class RowReader implements AutoCloseable {
     this.find =
         new CastQuery(
             connection, p -> selectAll(schema, mostBytes) + " WHERE " + keyCondition(schema, p));
+    this.logged = new CastQuery(connection, p -> selectLogged(schema, mostBytes));
   }
 
   /** How many values identify a row. */
@@ -58,6 +60,31 @@ public final class RowReader implements AutoCloseable {
    * too large.
    */
   private static String selectAll(TableSchema schema, long mostBytes) {
+    return "SELECT " + columns(schema, mostBytes) + " FROM main." + Sql.quote(schema.name());
+  }
+
+  /**
+   * The same of the rows that a stretch of the change log names, and last the number of the log's
+   * row. With its sign a key of the log has no affinity, as a parameter has none
+   * (sqlite.org/datatype3.html, section 3.2).
+   */
+  private static String selectLogged(TableSchema schema, long mostBytes) {
+    List<String> terms = new ArrayList<>();
+    for (String key : keyNames(schema)) {
+      int i = terms.size();
+      String collation =
+          schema.keyKind() == KeyKind.ROWID
+              ? ""
+              : " COLLATE " + Sql.quote(schema.key().get(i).collation());
+      terms.add(column(schema, key) + collation + "=+__marmot_change_log.k" + i);
+    }
+    return ("SELECT %s,__marmot_change_log.seq FROM main.__marmot_change_log CROSS JOIN main.%s ON %s"
+            + " WHERE __marmot_change_log.seq BETWEEN ?1 AND ?2 ORDER BY __marmot_change_log.seq")
+        .formatted(
+            columns(schema, mostBytes), Sql.quote(schema.name()), String.join(" AND ", terms));
+  }
+
+  private static String columns(TableSchema schema, long mostBytes) {
     List<String> columns = new ArrayList<>();
     boolean rowidKey = schema.keyKind() == KeyKind.ROWID || schema.keyKind() == KeyKind.ROWID_ALIAS;
     for (String key : keyNames(schema)) {
@@ -73,7 +100,7 @@ public final class RowReader implements AutoCloseable {
     if (schema.keyKind() == KeyKind.DECLARED) {
       columns.add(column(schema, schema.rowidName().orElseThrow()));
     }
-    return "SELECT " + String.join(",", columns) + " FROM main." + Sql.quote(schema.name());
+    return String.join(",", columns);
   }
 
   /** No alias stands for the table: the condition of a partial index may name it. */
@@ -135,6 +162,25 @@ public final class RowReader implements AutoCloseable {
     return found[0];
   }
 
+  /** Looks at a row that the change log names. */
+  public interface Logged {
+    /**
+     * Says whether it wants more.
+     *
+     * @param bytes of the row's values
+     */
+    boolean visit(long seq, StoredRow row, long bytes);
+  }
+
+  /** The rows that these rows of the change log name, which are all of this table, in order. */
+  public void findLogged(long first, long last, Logged visitor) throws SQLException {
+    int size = keys + schema.columns().size();
+    int seq = size + (schema.keyKind() == KeyKind.DECLARED ? 2 : 1);
+    logged
+        .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
+        .whileTrue(row -> visitor.visit(row.number(seq), read(row), row.number(size)));
+  }
+
   /** The row under the cursor of a query that begins with {@link #selectAll}. */
   public StoredRow read(Query.Row row) throws SQLException {
     int columns = schema.columns().size();
@@ -149,6 +195,7 @@ public final class RowReader implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     find.close();
+    logged.close();
   }
 
   /**

@@ -114,7 +114,7 @@ final class ChangeSetCodecTest {
   @Test
   void decode_frameThatClaimsTooMuch_isRefused() {
     byte[] frame = ChangeSetCodec.encode(List.of(blobRow(new byte[100_000])));
-    assertThatThrownBy(() -> ChangeSetCodec.decode(frame, 50_000))
+    assertThatThrownBy(() -> ChangeSetCodec.read(frame, 50_000))
         .isInstanceOf(CodecException.class)
         .hasMessageContaining("claims 100");
   }
@@ -128,16 +128,6 @@ final class ChangeSetCodecTest {
         .isInstanceOf(CodecException.class);
     assertThatThrownBy(() -> ChangeSetCodec.decode(new byte[] {1, 2, 3}))
         .isInstanceOf(CodecException.class);
-  }
-
-  @Test
-  void encode_rowThatFitsNoLogEntry_isRefusedByName() {
-    byte[] noise = new byte[2_000_000];
-    fill(noise, new SplittableRandom(1));
-    assertThatThrownBy(() -> ChangeSetCodec.encode(List.of(blobRow(noise))))
-        .isInstanceOf(CodecException.class)
-        .hasMessageContaining("table notes")
-        .hasMessageContaining("1400000");
   }
 
   @Test

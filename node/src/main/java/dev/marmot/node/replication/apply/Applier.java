@@ -89,12 +89,14 @@ public final class Applier {
     boolean retried = retryHeld();
     heldNanos = retried ? heldRetry.heldNanos() : 0;
     freedNanos = System.nanoTime();
-    Optional<Plan> next = planner.next(state(), mostRows);
+    Optional<Plan> own =
+        planner.outline(state(), mostRows).filter(plan -> echoes.accepts(plan, window()));
+    Optional<Plan> next = own.or(() -> planner.next(state(), mostRows));
     if (next.isEmpty()) {
       return retried;
     }
     Plan plan = next.get();
-    boolean waits = echoes.accepts(plan, window());
+    boolean waits = own.isPresent() || echoes.accepts(plan, window());
     if (waits && !echoes.isFullFor(plan)) {
       echoes.add(plan);
       return true;

@@ -20,6 +20,7 @@ final class KeyHashMap<V> {
   private @Nullable Object[] values = new Object[FIRST_SLOTS];
 
   private int size;
+  private int shift = Long.numberOfLeadingZeros(FIRST_SLOTS - 1L);
 
   @SuppressWarnings("unchecked") // nothing else is put there
   @Nullable V get(long hash) {
@@ -55,8 +56,7 @@ final class KeyHashMap<V> {
   }
 
   private int home(long hash) {
-    return (int)
-        (((hash ^ spread) * 0x9E3779B97F4A7C15L) >>> Long.numberOfLeadingZeros(values.length - 1L));
+    return (int) (((hash ^ spread) * 0x9E3779B97F4A7C15L) >>> shift);
   }
 
   /** Where it is, or would be put. */
@@ -73,6 +73,7 @@ final class KeyHashMap<V> {
     @Nullable Object[] oldValues = values;
     hashes = new long[2 * oldHashes.length];
     values = new Object[hashes.length];
+    shift--;
     for (int i = 0; i < oldHashes.length; i++) {
       if (oldValues[i] != null) {
         int slot = slot(oldHashes[i]);

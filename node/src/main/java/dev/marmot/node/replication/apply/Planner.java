@@ -27,10 +27,10 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.codec.FrameSize;
-import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Decides what to apply next: a function of the committed state, the order log and the chunks that
@@ -55,6 +55,7 @@ public final class Planner {
   private long decodedBytes;
 
   private long decodedRows;
+  private boolean outlining;
 
   public Planner(OrderedLogs logs, ChunkIndex chunks, ProtocolRules rules) {
     this.logs = logs;
@@ -68,6 +69,19 @@ public final class Planner {
    * @param maxRows an entry is added to a plan while it has fewer rows than this
    */
   public Optional<Plan> next(ReplicaState state, int maxRows) {
+    return plan(state, maxRows, false);
+  }
+
+  /**
+   * The same, but empty unless it has only change sets that this node has in flight. Their rows
+   * have no values, so the plan cannot be written.
+   */
+  Optional<Plan> outline(ReplicaState state, int maxRows) {
+    return chunks.outlines().isEmpty() ? Optional.empty() : plan(state, maxRows, true);
+  }
+
+  private Optional<Plan> plan(ReplicaState state, int maxRows, boolean outline) {
+    outlining = outline;
     decodedBytes = 0;
     decodedRows = 0;
     List<Plan.Entry> entries = new ArrayList<>();
@@ -91,6 +105,9 @@ public final class Planner {
       OrderLogEntry entry = entry(index, found.bytes());
       if (!entries.isEmpty() && standsAlone(entry)) {
         break; // it sees exactly the state at its position, so it gets its own transaction
+      }
+      if (outlining && !chunks.outlines().hasAll(entry)) {
+        return Optional.empty();
       }
       Optional<List<Action>> actions = actions(state, order, index, entry);
       if (actions.isEmpty()) {
@@ -169,7 +186,7 @@ public final class Planner {
       if (verdict != Verdict.ACCEPTED) {
         continue;
       }
-      Optional<Load> load = load(index, id, record);
+      Optional<Load> load = outlining ? outline(id, record) : load(index, id, record);
       if (load.isEmpty()) {
         return Optional.empty();
       }
@@ -193,6 +210,15 @@ public final class Planner {
   }
 
   private record Load(List<SchemaPart> schema, List<RowImage> rows) {}
+
+  /** It waits for its chunks all the same: nothing is decided ahead of this node's copies. */
+  private Optional<Load> outline(ChangeSetId id, Record record) {
+    return chunks
+        .outlines()
+        .of(record)
+        .filter(rows -> IntStream.range(0, record.getChunks()).allMatch(i -> chunks.has(id, i)))
+        .map(rows -> new Load(List.of(), rows));
+  }
 
   /** Rows that nobody can decode, since everybody has the same bytes, are none. */
   private Optional<Load> load(long index, ChangeSetId id, Record record) {
@@ -245,11 +271,11 @@ public final class Planner {
 
   /** Many small frames may stand for as much as a large one. */
   private List<RowImage> decode(byte[] frame) {
-    List<RowImage> rows = ChangeSetCodec.decode(frame);
-    decodedBytes += Slicer.rawBytes(rows);
-    decodedRows += rows.size();
+    ChangeSetCodec.Decoded decoded = ChangeSetCodec.read(frame);
+    decodedBytes += decoded.bytes();
+    decodedRows += decoded.rows().size();
     FrameSize.checkRoom(decodedBytes + ROW_BYTES * decodedRows);
-    return rows;
+    return decoded.rows();
   }
 
   private static void checkChecksum(ChangeSetId id, Record record, List<Chunk> pieces) {

@@ -27,6 +27,7 @@ public final class ChunkIndex {
   private final Map<ChangeSetId, @Nullable Place[]> places = new ConcurrentHashMap<>();
   private final OpenEntries open = new OpenEntries();
   private final Unreadable unreadable = new Unreadable();
+  private final Outlines outlines = new Outlines();
   private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ReplicaState mirror;
 
@@ -76,6 +77,11 @@ public final class ChunkIndex {
   /** What was passed over in all logs. */
   public Unreadable unreadable() {
     return unreadable;
+  }
+
+  /** What is known of this node's own change sets without their chunks. */
+  public Outlines outlines() {
+    return outlines;
   }
 
   /** Whether a chunk is committed in this node's copy. */

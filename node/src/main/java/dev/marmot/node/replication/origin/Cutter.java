@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
+import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolViolation;
 import dev.marmot.proto.v1.Fence;
@@ -35,7 +36,12 @@ public final class Cutter {
     this.rules = rules;
   }
 
-  public InFlight cut(ChangeSetId id, CapturedChanges captured) {
+  /**
+   * A change set of these changes.
+   *
+   * @param outlines is told of it
+   */
+  public InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines) {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
@@ -46,8 +52,10 @@ public final class Cutter {
       addPieces(pieces, schema.toByteString(), 1);
     }
     int schemaChunks = pieces.size();
+    List<RowImage> outline = new ArrayList<>(captured.rows().size());
     for (List<RowImage> rows : Slicer.slice(captured.rows(), rules.pieceBytes())) {
       addPieces(pieces, rows);
+      outline.addAll(ChangeSetCodec.outlines(rows));
     }
     boolean inline =
         pieces.size() == 1
@@ -67,23 +75,20 @@ public final class Cutter {
             .setSchemaChunks(schemaChunks)
             .setCapturedMillis(captured.atMillis());
     if (inline) {
-      record.setInlineRows(pieces.get(0).bytes());
-      return inFlight(id, record.build(), captured);
+      record.setInlineRows(pieces.remove(0).bytes());
     }
-    InFlight f = inFlight(id, record.setChunks(pieces.size()).build(), captured);
-    for (Piece piece : pieces) {
-      f.addPiece(piece.bytes(), piece.continues(), piece.shard());
+    Record done = record.setChunks(pieces.size()).build();
+    InFlight f = new InFlight(id, done, outline.size(), Slicer.rawBytes(captured.rows()));
+    pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
+    if (captured.schema().isEmpty()) {
+      outlines.add(done, outline);
     }
     return f;
   }
 
-  private static InFlight inFlight(ChangeSetId id, Record record, CapturedChanges captured) {
-    return new InFlight(id, record, captured.rows().size(), Slicer.rawBytes(captured.rows()));
-  }
-
   /** Compresses rows; a frame that is too large for one log entry continues in further pieces. */
   private void addPieces(List<Piece> pieces, List<RowImage> rows) {
-    ByteString frame = UnsafeByteOperations.unsafeWrap(ChangeSetCodec.encodeUnbounded(rows));
+    ByteString frame = UnsafeByteOperations.unsafeWrap(ChangeSetCodec.encode(rows));
     int shard = 1 + (int) Long.remainderUnsigned(rows.get(0).keyHash(), shards.getAsInt());
     addPieces(pieces, frame, shard);
   }

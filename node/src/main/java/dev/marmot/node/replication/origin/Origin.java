@@ -8,6 +8,7 @@ import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.OlderCopyCheck;
 import dev.marmot.node.replication.order.OlderCopyException;
 import dev.marmot.node.replication.order.OrderState;
+import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.proto.v1.Epoch;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,7 @@ public final class Origin {
   private final LargeTransactions large;
   private final Proposals proposals;
   private final ChunkSender chunkSender;
+  private final Outlines outlines;
   private final Deque<Fence> fences = new ArrayDeque<>();
   private final Deque<InFlight> flight = new ArrayDeque<>();
 
@@ -66,6 +69,7 @@ public final class Origin {
   private Attempt hello = new Attempt();
   private RecordSender recordSender;
   private boolean splitting;
+  private long gatherUntil = Long.MIN_VALUE;
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
 
@@ -94,6 +98,7 @@ public final class Origin {
     this.large = new LargeTransactions(options.limits());
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);
+    this.outlines = chunks.outlines();
     this.recordSender = new RecordSender(proposals, rules);
   }
 
@@ -109,7 +114,7 @@ public final class Origin {
     number = 0;
     capturedSeq = 0;
     newest = LogRow.NONE;
-    flight.clear();
+    land(f -> true);
     sentSchema.clear();
     hello = new Attempt();
     recordSender = new RecordSender(proposals, rules);
@@ -150,13 +155,13 @@ public final class Origin {
     chunkSender.send(flight, now);
     recordSender.send(flight, now);
     progress = new Progress(epoch, flight.size(), ready);
-    return wakeAt(ready);
+    return Math.min(wakeAt(ready), now < gatherUntil ? gatherUntil : Long.MAX_VALUE);
   }
 
   /** Drops what the order log has decided; what was ordered without effect is proposed again. */
   private void decide(ReplicaState state) {
     LastApplied last = state.lastOf(self);
-    flight.removeIf(f -> OrderState.covers(last, f.id()));
+    land(f -> OrderState.covers(last, f.id()));
     for (InFlight f : flight) {
       long at = f.recordAttempt().committedAt();
       if (at >= 0 && at <= state.position()) {
@@ -166,6 +171,15 @@ public final class Origin {
     if (hello.committedAt() >= 0 && hello.committedAt() <= state.position()) {
       hello.again();
     }
+  }
+
+  private void land(Predicate<InFlight> over) {
+    for (InFlight f : flight) {
+      if (over.test(f)) {
+        outlines.remove(f.id());
+      }
+    }
+    flight.removeIf(over);
   }
 
   private void sayHello(long now) {
@@ -193,6 +207,9 @@ public final class Origin {
       number++;
       return true;
     }
+    if (now < gatherUntil) {
+      return false;
+    }
     long newestSeq = store.newestSeq();
     large.look(newestSeq, now);
     long waiting = newestSeq - from;
@@ -206,7 +223,7 @@ public final class Origin {
     if (rules.keep(Rule.SYNC_BEFORE_SENDING)) {
       store.sync(); // sent implies durable here
     }
-    flight.add(cutter.cut(nextId(), withoutSent(captured.get())));
+    flight.add(cutter.cut(nextId(), withoutSent(captured.get()), outlines));
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = captured.get().maxSeq();
     newest = captured.get().newest();
@@ -217,6 +234,8 @@ public final class Origin {
         .addKeyValue("changeLogRow", capturedSeq)
         .log("captured");
     countSplit(captured.get());
+    gatherUntil =
+        now + options.gatherMillis(captured.get().rows().size(), captured.get().complete());
     return true;
   }
 

@@ -10,6 +10,7 @@ import java.time.Duration;
  * @param windowBytes no further capture while the change sets in flight have more bytes than this
  * @param gatherRows while something is in flight, changes gather until there are this many: cost is
  *     per change set, not per row. 1: never wait
+ * @param mostGatherMillis bounds {@link #gatherMillis}; 0: the file is looked at after each commit
  * @param limits size up to which a change set stays whole
  * @param inlineLimit change sets with fewer compressed bytes travel inside their record; 0 = never
  * @param retryAfter first pause before something that failed is proposed again; doubles up to 16
@@ -19,22 +20,40 @@ public record OriginOptions(
     int window,
     long windowBytes,
     int gatherRows,
+    int mostGatherMillis,
     CaptureLimits limits,
     int inlineLimit,
     Duration retryAfter) {
   /** What a node uses unless told otherwise. */
   public static final OriginOptions DEFAULT =
       new OriginOptions(
-          4, 8 << 20, 500, new CaptureLimits(20_000, 16 << 20), 0, Duration.ofMillis(100));
+          4, 8 << 20, 500, 25, new CaptureLimits(20_000, 16 << 20), 0, Duration.ofMillis(100));
+
+  private static final int ROWS_A_MILLISECOND = 4;
+
+  /**
+   * For how long the file is not looked at after a change set of so many rows. Below some thousand
+   * rows a second that is over before the change set is ordered, and delays nothing. Above, it
+   * makes the change sets fewer and larger.
+   *
+   * @param complete whether it has all that was there
+   */
+  long gatherMillis(int rows, boolean complete) {
+    return complete && rows < gatherRows
+        ? Math.min(mostGatherMillis, rows / ROWS_A_MILLISECOND)
+        : 0;
+  }
 
   /** The same with another size up to which a change set stays whole. */
   public OriginOptions withMostRows(int rows) {
     CaptureLimits other = new CaptureLimits(rows, limits.bytes());
-    return new OriginOptions(window, windowBytes, gatherRows, other, inlineLimit, retryAfter);
+    return new OriginOptions(
+        window, windowBytes, gatherRows, mostGatherMillis, other, inlineLimit, retryAfter);
   }
 
   /** The same with another inline limit. */
   public OriginOptions withInlineLimit(int bytes) {
-    return new OriginOptions(window, windowBytes, gatherRows, limits, bytes, retryAfter);
+    return new OriginOptions(
+        window, windowBytes, gatherRows, mostGatherMillis, limits, bytes, retryAfter);
   }
 }

@@ -54,12 +54,13 @@ class PlannerTest {
         id);
   }
 
-  private void send(int number, RowImage row) {
+  private void send(int number, RowImage... rows) {
     Cutter cutter = new Cutter(ORIGIN, () -> 1, 0, ProtocolRules.ALL);
     InFlight cut =
         cutter.cut(
             new ChangeSetId(ORIGIN, 1, number),
-            new CapturedChanges(List.of(row), number, LogRow.NONE, -1, 0, ORIGIN, true));
+            new CapturedChanges(List.of(rows), number, LogRow.NONE, -1, 0, ORIGIN, true),
+            chunks.outlines());
     EntryPacker packer = new EntryPacker();
     cut.pieces().forEach(piece -> packer.add(cut, piece));
     for (EntryPacker.Entry entry : packer.entries()) {
@@ -103,6 +104,27 @@ class PlannerTest {
     assertThat(planner.next(state, 20_000).orElseThrow().entries())
         .as("the change is made before the rows of its plan")
         .hasSize(1);
+  }
+
+  @Test
+  void outline_hasTheRowsInTheirDecodedOrderWithoutValues_ifAllAreInFlight() {
+    TableShape other = new TableShape("u", false, List.of("id"), List.of("v"));
+    RowImage gone = new RowImage(other, List.of(new SqliteValue.Int(2)), List.of(), true, true, 2);
+    send(1, row(1, 10), gone, row(3, 10));
+    List<RowImage> decoded = rows(planner.next(state, 20_000).orElseThrow());
+    assertThat(rows(planner.outline(state, 20_000).orElseThrow()))
+        .isEqualTo(decoded.stream().map(row -> row.with(List.of())).toList());
+
+    send(2, row(4, 10));
+    chunks.outlines().remove(new ChangeSetId(ORIGIN, 1, 2));
+    assertThat(planner.outline(state, 20_000)).isEmpty();
+  }
+
+  @Test
+  void outline_ofAnotherRecordWithTheSameId_isNone() {
+    chunks.outlines().add(record(1).toBuilder().setChecksum(5).build(), List.of());
+    propose(record(1));
+    assertThat(planner.outline(state, 20_000)).isEmpty();
   }
 
   private static Record record(long number) {

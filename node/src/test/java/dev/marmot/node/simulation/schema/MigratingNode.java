@@ -42,7 +42,7 @@ final class MigratingNode implements AutoCloseable {
   /** Small change sets, so that a migration meets rows that are on their way. */
   private static final OriginOptions OPTIONS =
       new OriginOptions(
-          4, 16 << 20, 1, new CaptureLimits(50_000, 16 << 20), 100, Duration.ofMillis(100));
+          4, 16 << 20, 1, 0, new CaptureLimits(50_000, 16 << 20), 100, Duration.ofMillis(100));
 
   final int id;
   final RandomApplication application;
