@@ -35,7 +35,7 @@ def floors(home, rows):
     db = _plain(os.path.join(home, "parts.db"), SCHEMA)
     parts = [_timed(db, INSERT, (PART,)) for _ in range(rows // PART)]
     report(f"SQLite alone, one file, transactions of {PART} rows",
-           f"{sum(parts):.1f} s; the median one takes {1000 * at(sorted(parts), 50):.0f} ms")
+           f"{sum(parts):.1f} s; the median one takes {at(sorted(parts), 50):.0f} ms")
     db = _plain(os.path.join(home, "late.db"), BULK)
     filled, indexes = _timed(db, INSERT, (rows,)), [_timed(db, index) for index in INDEXES]
     report("SQLite alone, one file, the indexes after the rows",
