@@ -302,6 +302,11 @@ public final class MigrationWatch implements AutoCloseable {
     }
   }
 
+  /** Somebody has had the write lock for long: see {@link Pin#stepAside}. */
+  public void stepAside() throws SQLException {
+    pin.stepAside(known.header());
+  }
+
   private synchronized boolean look(boolean wrote) throws SQLException {
     Header now = wrote ? pin.renewAfterOwnWrite(known.header()) : pin.renew(known.header());
     if (now.equals(known.header())) {

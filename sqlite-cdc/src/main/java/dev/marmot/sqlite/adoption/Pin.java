@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.adoption;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
@@ -27,6 +28,10 @@ public final class Pin implements AutoCloseable {
   private static final int MOVES = 8;
 
   private static final long RESTART_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** SQLite's busy handler looks every 100 ms at least. */
+  private static final long ASIDE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(300);
 
   private final long frameBytes;
@@ -79,8 +84,28 @@ public final class Pin implements AutoCloseable {
     return now;
   }
 
-  private void checkpoint() throws SQLException {
-    Statements.execute(spare.connection(), "PRAGMA main.wal_checkpoint(PASSIVE)");
+  /** False when another connection is making one. */
+  @CanIgnoreReturnValue
+  private boolean checkpoint() throws SQLException {
+    return Statements.number(spare.connection(), "PRAGMA main.wal_checkpoint(PASSIVE)") == 0;
+  }
+
+  /**
+   * Lets go for a moment if a checkpoint is under way; call when the write lock is not to be had. A
+   * checkpoint that waits for readers waits for one read lock after the other (walCheckpoint in
+   * SQLite's wal.c). If the pin has taken that lock meanwhile, moving on does not help: the newer
+   * reader shares it with the older one, and so it is never free.
+   */
+  public synchronized void stepAside(Header known) throws SQLException {
+    if (!move(known).equals(known) || checkpoint()) {
+      return;
+    }
+    letGo();
+    long begin = System.nanoTime();
+    while (!checkpoint() && System.nanoTime() - begin < ASIDE_NANOS) {
+      LockSupport.parkNanos(LOOK_NANOS); // nobody tells
+    }
+    var unused = move(known);
   }
 
   /**

@@ -13,11 +13,16 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.sqlite.BusyHandler;
 
 class PinTest {
   @TempDir Path directory;
@@ -108,6 +113,48 @@ class PinTest {
     try (InputStream wal = Files.newInputStream(directory.resolve("shop.db-wal"))) {
       // The header counts how often the log has begun: sqlite.org/fileformat.html, section 4.1.
       assertThat(ByteBuffer.wrap(wal.readNBytes(16)).getInt(12)).isGreaterThanOrEqualTo(4);
+    }
+  }
+
+  @Test
+  void checkpointThatWaitsForALockWhichThePinHasTakenMeanwhile_endsWhenItStepsAside()
+      throws Exception {
+    Header known = Header.read(application);
+    try (Connection reader = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      Statements.execute(reader, "BEGIN");
+      assertThat(Statements.number(reader, "SELECT count(*) FROM t")).isEqualTo(2);
+      run("INSERT INTO t VALUES(3,'three')");
+      pin.renew(known);
+      run("INSERT INTO t VALUES(4,'four')");
+      Semaphore waits = new Semaphore(0);
+      CompletableFuture<Boolean> goOn = new CompletableFuture<>();
+      BusyHandler.setHandler(
+          application,
+          new BusyHandler() {
+            @Override
+            protected int callback(int before) {
+              waits.release();
+              LockSupport.parkNanos(1_000_000);
+              return goOn.join() && before < 20_000 ? 1 : 0;
+            }
+          });
+      FutureTask<Long> busy =
+          new FutureTask<>(() -> Statements.number(application, "PRAGMA wal_checkpoint(TRUNCATE)"));
+      new Thread(busy).start();
+      waits.acquire();
+      Statements.execute(reader, "COMMIT");
+      pin.renew(known); // takes the lock that the reader had
+      goOn.complete(true);
+      for (int i = 0; i < 10; i++) {
+        pin.renew(known);
+        assertThat(waits.tryAcquire(5, TimeUnit.SECONDS)).as("moving on does not help").isTrue();
+      }
+
+      while (!busy.isDone()) {
+        pin.stepAside(known);
+      }
+      assertThat(busy.get()).as("gave up waiting").isZero();
+      assertThat(namesThen()).isEqualTo("one,two,three,four");
     }
   }
 

@@ -178,8 +178,8 @@ final class FollowerAppender extends LogAppenderBase {
   }
 
   /**
-   * Does it, and never throws: the caller's thread serves all logs. Ratis throws when the term has
-   * ended, or the log was closed, a moment ago.
+   * Does it, and keeps a failure from the caller, whose thread serves all logs. Ratis throws when
+   * the term has ended, or the log was closed, a moment ago.
    */
   void attempt(Task task) {
     try {
