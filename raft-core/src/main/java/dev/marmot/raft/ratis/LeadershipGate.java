@@ -19,6 +19,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -140,7 +141,8 @@ final class LeadershipGate {
         left.whenCompleteAsync(
             (error, failure) -> {
               leaving.remove(log);
-              if (error != null) {
+              // A node that closes gives everything up anyway.
+              if (error != null && server.getLifeCycleState() == LifeCycle.State.RUNNING) {
                 // A drain that fails says so itself. When all nodes are stopped, the last one tries
                 // one that has just gone, and nothing is wrong.
                 (drained ? logger.atInfo() : logger.atWarn())
