@@ -3,7 +3,6 @@ package dev.marmot.node.snapshot;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
-import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.SnapshotBlock;
 import java.io.IOException;
@@ -60,21 +59,18 @@ final class Blocks {
   }
 
   static SnapshotBlock pack(long number, byte[] block) {
-    ByteString data = UnsafeByteOperations.unsafeWrap(Zstd.compress(block, COMPRESSION));
-    return SnapshotBlock.newBuilder()
-        .setNumber(number)
-        .setData(data)
-        .setChecksum(checksum(block))
-        .build();
+    return message(number, block, Zstd.compress(block, COMPRESSION)).build();
   }
 
   static SnapshotBlock plain(long number, byte[] block) {
+    return message(number, block, block).setPlain(true).build();
+  }
+
+  private static SnapshotBlock.Builder message(long number, byte[] block, byte[] data) {
     return SnapshotBlock.newBuilder()
         .setNumber(number)
-        .setData(UnsafeByteOperations.unsafeWrap(block))
-        .setChecksum(checksum(block))
-        .setPlain(true)
-        .build();
+        .setData(UnsafeByteOperations.unsafeWrap(data))
+        .setChecksum(checksum(block));
   }
 
   /**

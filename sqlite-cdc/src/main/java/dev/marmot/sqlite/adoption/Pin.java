@@ -73,15 +73,18 @@ public final class Pin implements AutoCloseable {
   public synchronized Header renew(Header known) throws SQLException {
     Header now = move(known);
     moves++;
-    if (now.equals(known) && moves % MOVES == 0 && frameBytes * spare.frames() >= MOST_WAL_BYTES) {
-      long before = spare.frames();
-      checkpoint(); // most is copied while the state is still held
-      letGo();
-      checkpoint();
-      awaitRestart(before);
-      return move(known);
+    if (!now.equals(known) || moves % MOVES != 0) {
+      return now;
     }
-    return now;
+    long frames = spare.frames();
+    if (frameBytes * frames < MOST_WAL_BYTES) {
+      return now;
+    }
+    checkpoint(); // most is copied while the state is still held
+    letGo();
+    checkpoint();
+    awaitRestart(frames);
+    return move(known);
   }
 
   /** False when another connection is making one. */

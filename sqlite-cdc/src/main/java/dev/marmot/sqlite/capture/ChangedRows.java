@@ -21,7 +21,7 @@ final class ChangedRows {
   private static final long MOST_BYTES = 1 << 20;
 
   private final List<Changed> keys;
-  private final @Nullable StoredRow[] ahead = new StoredRow[MOST_JOINED];
+  private final @Nullable StoredRow[] ahead;
   private int next;
 
   // Keys from the first up to before the end are read ahead.
@@ -33,6 +33,7 @@ final class ChangedRows {
    */
   ChangedRows(List<Changed> keys) {
     this.keys = keys;
+    this.ahead = new StoredRow[Math.min(keys.size(), MOST_JOINED)];
   }
 
   /** The row under the next key, or null. */

@@ -134,7 +134,7 @@ class PinTest {
             @Override
             protected int callback(int before) {
               waits.release();
-              LockSupport.parkNanos(1_000_000);
+              LockSupport.parkNanos(1_000_000); // a busy handler pauses, as SQLite's own does
               return goOn.join() && before < 20_000 ? 1 : 0;
             }
           });

@@ -5,6 +5,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.PeerLink;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -27,6 +28,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
+import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -162,7 +164,7 @@ final class FollowerAppender extends LogAppenderBase {
     }
   }
 
-  private void await(AtomicBoolean awaited, PeerLink link, Task task) {
+  private void await(AtomicBoolean awaited, PeerLink link, CheckedRunnable<IOException> task) {
     if (awaited.compareAndSet(false, true)) {
       link.execute(
           () -> {
@@ -172,24 +174,21 @@ final class FollowerAppender extends LogAppenderBase {
     }
   }
 
-  /** What an appender does while its node leads. */
-  interface Task {
-    void run() throws RaftLogIOException;
-  }
-
   /**
-   * Does it, and keeps a failure from the caller, whose thread serves all logs. Ratis throws when
-   * the term has ended, or the log was closed, a moment ago.
+   * Does it while this node leads, and keeps a failure from the caller, whose thread serves all
+   * logs. Ratis throws when the term has ended, or the log was closed, a moment ago.
    */
-  void attempt(Task task) {
+  void attempt(CheckedRunnable<IOException> task) {
     try {
       if (isRunning()) {
         task.run();
       }
-    } catch (RaftLogIOException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
         logger.atWarn().addKeyValue("appender", this).setCause(e).log("sending begins anew");
         getLeaderState().restart(this);
+      } else {
+        logger.atDebug().addKeyValue("appender", this).setCause(e).log("it leads no more");
       }
     }
   }
