@@ -26,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -84,9 +85,6 @@ public final class MigrationWatch implements AutoCloseable {
     writer.end();
     var unused = pin.renew(known.header());
     this.keeper = new PinKeeper(options.name(), pin, () -> known.header());
-    if (!options.keeps(SchemaRule.PIN_IS_RENEWED)) {
-      keeper.close();
-    }
   }
 
   /**
@@ -104,7 +102,6 @@ public final class MigrationWatch implements AutoCloseable {
       StoreOptions options)
       throws SQLException {
     Connection connection = file.connect();
-
     boolean done = false;
     try {
       MigrationWatch watch =
@@ -302,12 +299,15 @@ public final class MigrationWatch implements AutoCloseable {
     }
   }
 
-  /** Somebody has had the write lock for long: see {@link Pin#stepAside}. */
-  public void stepAside() throws SQLException {
-    pin.stepAside(known.header());
+  /** From now on the pin moves by itself, as long as the file is sound. Call once. */
+  public void keepPin(BooleanSupplier sound) {
+    if (options.keeps(SchemaRule.PIN_IS_RENEWED)) {
+      keeper.start(sound);
+    }
   }
 
   private synchronized boolean look(boolean wrote) throws SQLException {
+    keeper.wake();
     Header now = wrote ? pin.renewAfterOwnWrite(known.header()) : pin.renew(known.header());
     if (now.equals(known.header())) {
       quiet = null;

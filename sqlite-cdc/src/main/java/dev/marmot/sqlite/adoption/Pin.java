@@ -93,13 +93,38 @@ public final class Pin implements AutoCloseable {
     return Statements.number(spare.connection(), "PRAGMA main.wal_checkpoint(PASSIVE)") == 0;
   }
 
+  /** How many frames the write-ahead log has. */
+  synchronized long frames() throws SQLException {
+    return spare.frames();
+  }
+
+  /** Whether a state is held while another connection is making a checkpoint; else makes one. */
+  synchronized boolean holdsUpCheckpoint() throws SQLException {
+    return header != null && !checkpoint();
+  }
+
   /**
-   * Lets go for a moment if a checkpoint is under way; call when the write lock is not to be had. A
-   * checkpoint that waits for readers waits for one read lock after the other (walCheckpoint in
-   * SQLite's wal.c). If the pin has taken that lock meanwhile, moving on does not help: the newer
-   * reader shares it with the older one, and so it is never free.
+   * Whether at most one statement has changed the schema since, and no text of it: as VACUUM does.
+   * No rows are compared after that.
    */
-  public synchronized void stepAside(Header known) throws SQLException {
+  synchronized boolean isOfNoUse() throws SQLException {
+    Header now = spare.begin();
+    try {
+      return header != null
+          && now.cookie() - header.cookie() <= 1
+          && held.texts().equals(spare.texts());
+    } finally {
+      spare.end();
+    }
+  }
+
+  /**
+   * Lets go for a moment if a checkpoint is under way, and else makes one. A checkpoint that waits
+   * for readers waits for one read lock after the other (walCheckpoint in SQLite's wal.c). If the
+   * pin has taken that lock meanwhile, moving on does not help: the newer reader shares it with the
+   * older one, and so it is never free.
+   */
+  synchronized void stepAside(Header known) throws SQLException {
     if (!move(known).equals(known) || checkpoint()) {
       return;
     }

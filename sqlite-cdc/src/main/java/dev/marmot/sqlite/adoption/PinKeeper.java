@@ -1,41 +1,112 @@
 package dev.marmot.sqlite.adoption;
 
 import java.sql.SQLException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the pin on, on a thread of its own. An application that runs {@code PRAGMA
- * wal_checkpoint(TRUNCATE)} holds the write lock until no reader needs the write-ahead log, and
- * tells nobody; everybody else who could move the pin may be waiting for that lock.
+ * Moves the pin on, on a thread of its own, and takes it out of the way of checkpoints. An
+ * application that runs {@code PRAGMA wal_checkpoint(TRUNCATE)} holds the write lock until no
+ * reader needs the write-ahead log, and tells nobody; everybody else who could move the pin may be
+ * waiting for that lock.
  */
 final class PinKeeper implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PinKeeper.class);
-  private static final long PAUSE_MILLIS = 100;
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final ScheduledExecutorService thread;
+  /** Only a checkpoint tells whether another one waits, so the log must rest for so long first. */
+  private static final int STILL_ROUNDS = 10;
+
+  /** The state before a migration is kept for longer than applications usually wait, 5 s. */
+  static final int PATIENT_ROUNDS = 100;
+
+  private final Pin pin;
+  private final Supplier<Header> known;
+  private final Thread thread;
+  private volatile BooleanSupplier sound = () -> false;
+  private volatile boolean resting;
+  private long rounds;
+  private long frames;
+  private int inTheWay;
 
   /**
-   * Begins.
+   * Does nothing before {@link #start}.
    *
    * @param known the schema under which the pin may move
    */
   PinKeeper(String name, Pin pin, Supplier<Header> known) {
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread keeper = new Thread(task, name + "-pin");
-              keeper.setDaemon(true);
-              return keeper;
-            });
-    var unused =
-        thread.scheduleWithFixedDelay(
-            () -> move(pin, known.get()), PAUSE_MILLIS, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    this.pin = pin;
+    this.known = known;
+    this.thread = new Thread(this::run, name + "-pin");
+    thread.setDaemon(true);
+  }
+
+  /**
+   * Begins.
+   *
+   * @param sound whether the file is still itself: no checkpoint must write into another one
+   */
+  void start(BooleanSupplier sound) {
+    this.sound = sound;
+    thread.start();
+  }
+
+  /** Somebody may have committed. Thread-safe. */
+  void wake() {
+    if (resting) {
+      resting = false;
+      LockSupport.unpark(thread);
+    }
+  }
+
+  private void run() {
+    while (!thread.isInterrupted()) {
+      try {
+        if (sound.getAsBoolean()) {
+          round();
+        }
+      } catch (SQLException | RuntimeException e) {
+        log.atDebug().setCause(e).log("pin not kept"); // whoever needs the file is told
+      }
+      LockSupport.parkNanos(resting ? STILL_ROUNDS * PAUSE_NANOS : PAUSE_NANOS); // nobody tells
+    }
+  }
+
+  /** What it does ten times a second, and once a second while nobody writes. */
+  void round() throws SQLException {
+    Header header = known.get();
+    if (!pin.renew(header).equals(header)) {
+      resting = false;
+      keepFormerState();
+      return;
+    }
+    inTheWay = 0;
+    if (resting || ++rounds % STILL_ROUNDS == 0) {
+      long before = frames;
+      frames = pin.frames();
+      resting = frames == before;
+      if (resting) {
+        pin.stepAside(header);
+      }
+    }
+  }
+
+  /**
+   * The changed schema cannot be adopted without the write lock, which a checkpoint does not give
+   * back while the pin is held. One of them must give up.
+   */
+  private void keepFormerState() throws SQLException {
+    inTheWay = pin.holdsUpCheckpoint() ? inTheWay + 1 : 0;
+    if (inTheWay == PATIENT_ROUNDS) {
+      log.warn("a checkpoint has waited for ten seconds: rebuilt tables will be sent whole");
+      pin.letGo();
+    } else if (inTheWay == 2 && pin.isOfNoUse()) {
+      pin.letGo();
+    }
   }
 
   static void move(Pin pin, Header known) {
@@ -48,9 +119,9 @@ final class PinKeeper implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.interrupt();
     try {
-      var unused = thread.awaitTermination(1, TimeUnit.SECONDS);
+      thread.join(TimeUnit.SECONDS.toMillis(1));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

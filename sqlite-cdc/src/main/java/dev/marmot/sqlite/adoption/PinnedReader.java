@@ -2,8 +2,10 @@ package dev.marmot.sqlite.adoption;
 
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 
 /**
  * A connection that reads one state of the file for a while. Its statements stay prepared, since it
@@ -55,6 +57,12 @@ record PinnedReader(
         end();
       }
     }
+  }
+
+  /** All that the schema declares. */
+  Optional<String> texts() throws SQLException {
+    return Statements.text(
+        connection, "SELECT group_concat(sql,';' ORDER BY sql) FROM main.sqlite_schema");
   }
 
   /** Lets the state go. */

@@ -41,7 +41,7 @@ public final class WriteSide implements AutoCloseable {
 
   private final Connection connection;
   private final Query beginDeferred;
-  private final WriteLock lock;
+  private final Query beginImmediate;
   private final Query raiseGuard;
   private final Query emptyNotes;
   private final Query lowerGuard;
@@ -89,7 +89,7 @@ public final class WriteSide implements AutoCloseable {
     this.images = new FittedImages(tracker, options);
     this.again = new LoggedAgain(tracker);
     this.beginDeferred = new Query(connection, "BEGIN");
-    this.lock = new WriteLock(connection);
+    this.beginImmediate = new Query(connection, "BEGIN IMMEDIATE");
     this.raiseGuard = new Query(connection, "INSERT INTO main.__marmot_guard VALUES(1)");
     this.emptyNotes = new Query(connection, "DELETE FROM main.__marmot_note");
     this.lowerGuard = new Query(connection, "DELETE FROM main.__marmot_guard");
@@ -227,7 +227,7 @@ public final class WriteSide implements AutoCloseable {
       } else {
         readAhead(applied);
       }
-      lock.take();
+      Waiting.lock(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
       if (tracker.current() && (later || locks >= MOST_LOCKS || !isLong(applied))) {
@@ -323,10 +323,6 @@ public final class WriteSide implements AutoCloseable {
   /** {@link System#nanoTime} of when the present transaction got the write lock. */
   long lockedNanos() {
     return lockedNanos;
-  }
-
-  public WriteLock lock() {
-    return lock;
   }
 
   /**

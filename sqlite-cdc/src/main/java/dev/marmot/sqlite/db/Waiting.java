@@ -26,9 +26,19 @@ public final class Waiting {
 
   /** Begins a write transaction. */
   public static void lock(Connection connection, String what) throws SQLException {
+    lock(
+        () -> {
+          Statements.execute(connection, "BEGIN IMMEDIATE");
+          return true;
+        },
+        what);
+  }
+
+  /** The same with a statement that is prepared already. */
+  public static void lock(Action<?> begin, String what) throws SQLException {
     while (true) {
       try {
-        Statements.execute(connection, "BEGIN IMMEDIATE");
+        var unused = begin.run();
         return;
       } catch (SQLException e) {
         orThrow(e, what);

@@ -62,9 +62,9 @@ record StoreSides(
               options.schema().isPresent()
                   ? Optional.of(MigrationWatch.open(file, write, hooks, memory, options))
                   : Optional.empty());
-      schema.watch().ifPresent(pinned -> writing.lock().whileWaiting(pinned::stepAside));
       CaptureSide capture = CaptureSide.open(opened.get(1), hooks, memory, options);
       FileWatch watch = FileWatch.open(file.path(), memory);
+      schema.watch().ifPresent(pinned -> pinned.keepPin(watch::isSound));
       StatusSide status = new StatusSide(opened.get(2), options.schemaReader(), watch);
       StoreSides sides = new StoreSides(writing, capture, status, memory, watch, schema);
       opened.clear();

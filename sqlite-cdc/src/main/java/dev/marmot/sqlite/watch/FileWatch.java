@@ -266,6 +266,16 @@ public final class FileWatch implements AutoCloseable {
     return first;
   }
 
+  /** Looks now, and says whether the file is itself beyond doubt. */
+  public synchronized boolean isSound() {
+    try {
+      check();
+      return judged;
+    } catch (FileInDoubtException e) {
+      return false;
+    }
+  }
+
   /** Why the file is in doubt; empty when it is not. */
   public Optional<FileInDoubtException> doubt() {
     return Optional.ofNullable(doubt);

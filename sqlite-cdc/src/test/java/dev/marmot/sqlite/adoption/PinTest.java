@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.BusyHandler;
 
 class PinTest {
@@ -128,20 +130,7 @@ class PinTest {
       run("INSERT INTO t VALUES(4,'four')");
       Semaphore waits = new Semaphore(0);
       CompletableFuture<Boolean> goOn = new CompletableFuture<>();
-      BusyHandler.setHandler(
-          application,
-          new BusyHandler() {
-            @Override
-            protected int callback(int before) {
-              waits.release();
-              LockSupport.parkNanos(1_000_000); // a busy handler pauses, as SQLite's own does
-              return goOn.join() && before < 20_000 ? 1 : 0;
-            }
-          });
-      FutureTask<Long> busy =
-          new FutureTask<>(() -> Statements.number(application, "PRAGMA wal_checkpoint(TRUNCATE)"));
-      new Thread(busy).start();
-      waits.acquire();
+      FutureTask<Long> busy = waitingCheckpoint(goOn, waits);
       Statements.execute(reader, "COMMIT");
       pin.renew(known); // takes the lock that the reader had
       goOn.complete(true);
@@ -150,12 +139,95 @@ class PinTest {
         assertThat(waits.tryAcquire(5, TimeUnit.SECONDS)).as("moving on does not help").isTrue();
       }
 
-      while (!busy.isDone()) {
-        pin.stepAside(known);
+      try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+        while (!busy.isDone()) {
+          keeper.round();
+        }
       }
       assertThat(busy.get()).as("gave up waiting").isZero();
       assertThat(namesThen()).isEqualTo("one,two,three,four");
     }
+  }
+
+  @Test
+  void checkpointAfterVacuum_isNotKeptWaiting() throws Exception {
+    Header known = Header.read(application);
+    pin.renew(known);
+    run("VACUUM");
+    FutureTask<Long> busy = waitingCheckpoint();
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+      keeper.round();
+      keeper.round();
+    }
+    assertThat(busy.get()).as("gave up waiting").isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE t DROP COLUMN name",
+        "ALTER TABLE t DROP COLUMN name;ALTER TABLE t ADD COLUMN name TEXT"
+      })
+  void checkpointAfterAMigration_waitsForThePin_butNotForEver(String migration) throws Exception {
+    Header known = Header.read(application);
+    pin.renew(known);
+    run(migration.split(";"));
+    FutureTask<Long> busy = waitingCheckpoint();
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+      for (int i = 1; i < PinKeeper.PATIENT_ROUNDS; i++) {
+        keeper.round();
+      }
+      assertThat(namesThen()).isEqualTo("one,two");
+      keeper.round();
+    }
+    assertThat(busy.get()).as("gave up waiting").isZero();
+  }
+
+  /** Its checkpoints would write pages of the former file into what was copied there. */
+  @Test
+  void keeper_leavesAFileAlone_thatIsInDoubt() throws Exception {
+    Header known = Header.read(application);
+    pin.renew(known);
+    run("INSERT INTO t VALUES(3,'three')");
+    Semaphore asked = new Semaphore(0);
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+      keeper.start(
+          () -> {
+            asked.release();
+            return false;
+          });
+      asked.acquire(2);
+    }
+    assertThat(namesThen()).isEqualTo("one,two");
+  }
+
+  private FutureTask<Long> waitingCheckpoint() throws Exception {
+    return waitingCheckpoint(CompletableFuture.completedFuture(true), new Semaphore(0));
+  }
+
+  /**
+   * Returns when a checkpoint of the application waits for a reader; it tells 1 if it gave up.
+   *
+   * @param goOn it does not look again before this
+   * @param waits is told of each pause
+   */
+  private FutureTask<Long> waitingCheckpoint(CompletableFuture<Boolean> goOn, Semaphore waits)
+      throws Exception {
+    BusyHandler.setHandler(
+        application,
+        new BusyHandler() {
+          @Override
+          protected int callback(int before) {
+            waits.release();
+            LockSupport.parkNanos(1_000_000); // a busy handler pauses, as SQLite's own does
+            return goOn.join() && before < 20_000 ? 1 : 0;
+          }
+        });
+    FutureTask<Long> busy =
+        new FutureTask<>(() -> Statements.number(application, "PRAGMA wal_checkpoint(TRUNCATE)"));
+    new Thread(busy).start();
+    waits.acquire();
+    return busy;
   }
 
   private String namesThen() throws SQLException {

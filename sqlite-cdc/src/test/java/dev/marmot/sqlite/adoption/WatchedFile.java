@@ -64,8 +64,15 @@ final class WatchedFile implements AutoCloseable {
         new StoreOptions("test", TablePatterns.NONE, 1, Duration.ofSeconds(1), () -> now)
             .withSchema(new SchemaPace(GAP))
             .withKeysOf(new KeyOwner(2, Set.of()));
-    return MigrationWatch.open(
-        file, following, hooks(), BookkeepingMemory.load(application, options.clock()), options);
+    MigrationWatch opened =
+        MigrationWatch.open(
+            file,
+            following,
+            hooks(),
+            BookkeepingMemory.load(application, options.clock()),
+            options);
+    opened.keepPin(() -> true);
+    return opened;
   }
 
   private static Hooks hooks() {
