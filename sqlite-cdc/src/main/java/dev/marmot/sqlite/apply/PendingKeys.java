@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Keys of the change log that are not applied yet, with the newest log row of each. Confined to the
  * applier thread.
  *
- * <p>A TEMP table of the write connection: it may spill to disk, so its memory is bounded, and it
- * rolls back with the apply transaction. Each transaction adds what the log gained since the last.
+ * <p>They are all in memory ({@link RecentKeys}), or all in a TEMP table of the write connection,
+ * which may spill to disk: when they are many, or for what is rare. Both roll back with the apply
+ * transaction. Each transaction adds what the log gained since the last.
  */
 public final class PendingKeys implements AutoCloseable {
   private final Query insert;
@@ -31,10 +32,14 @@ public final class PendingKeys implements AutoCloseable {
   private final Query settleUpTo;
   private final Query forget;
   private final Query move;
+  private RecentKeys recent = new RecentKeys();
   private boolean heldBack;
   private long read;
   private long committedRead;
+
+  /** Whether the table is known to have no key. */
   private boolean empty = true;
+
   private @Nullable Unread unread;
 
   private PendingKeys(Connection connection) throws SQLException {
@@ -76,6 +81,7 @@ public final class PendingKeys implements AutoCloseable {
    */
   public void restart() throws SQLException {
     clear.update();
+    recent = new RecentKeys();
     read = 0;
     committedRead = 0;
   }
@@ -120,6 +126,7 @@ public final class PendingKeys implements AutoCloseable {
   private void readTail(ChangeLog log, TableSet<TableWriter> tables, long applied, long newest)
       throws SQLException {
     unread = null;
+    lookAtTable();
     if (read == 0) {
       log.heldBack(
           (seq, id, row) -> {
@@ -136,7 +143,20 @@ public final class PendingKeys implements AutoCloseable {
           read = seq;
           return add(log, tables, seq, id, row);
         });
-    empty = any.number(0) == 0;
+  }
+
+  private void lookAtTable() throws SQLException {
+    empty = empty || any.number(0) == 0;
+  }
+
+  /** Moves the keys from memory into the table. */
+  private void spill() throws SQLException {
+    recent.moveTo(this::store);
+  }
+
+  private void store(long table, byte[] key, long seq) throws SQLException {
+    empty = false;
+    insert.bind(1, table).bind(2, key).bind(3, seq).update();
   }
 
   private boolean add(ChangeLog log, TableSet<TableWriter> tables, long seq, long id, Query.Row row)
@@ -150,20 +170,28 @@ public final class PendingKeys implements AutoCloseable {
 
   private void add(TableWriter table, List<SqliteValue> key, long seq) throws SQLException {
     // A key with a NULL identifies no row and cannot travel, so nothing will ever settle it.
-    if (!key.contains(SqliteValue.Null.NULL)) {
-      insert.bind(1, table.schema().id()).bind(2, table.keys().encode(key)).bind(3, seq).update();
+    if (key.contains(SqliteValue.Null.NULL)) {
+      return;
+    }
+    if (recent.isFull()) {
+      spill();
+    }
+    if (empty) {
+      recent.put(table.schema().id(), table.keys().encode(key), seq);
+    } else {
+      store(table.schema().id(), table.keys().encode(key), seq);
     }
   }
 
   /** Whether it is known without a look that no key is pending. */
   boolean areNone() {
-    return empty && unread == null;
+    return empty && recent.isEmpty() && unread == null;
   }
 
   public OptionalLong newestSeq(long table, byte[] key) throws SQLException {
     readNow();
     if (empty) {
-      return OptionalLong.empty();
+      return recent.newestSeq(table, key);
     }
     long seq = select.bind(1, table).bind(2, key).number(-1);
     return seq < 0 ? OptionalLong.empty() : OptionalLong.of(seq);
@@ -171,7 +199,9 @@ public final class PendingKeys implements AutoCloseable {
 
   void settle(long table, byte[] key) throws SQLException {
     readNow();
-    if (!empty) {
+    if (empty) {
+      recent.remove(table, key);
+    } else {
       settle.bind(1, table).bind(2, key).update();
     }
     if (heldBack) { // in a copy nobody captures, and finds out that the row is not too large now
@@ -182,6 +212,7 @@ public final class PendingKeys implements AutoCloseable {
   /** What is pending under one key is so under another one, of which nothing was. */
   void move(long table, byte[] from, byte[] to) throws SQLException {
     readNow();
+    spill();
     if (!empty) {
       move.bind(1, table).bind(2, from).bind(3, to).update();
     }
@@ -189,9 +220,14 @@ public final class PendingKeys implements AutoCloseable {
 
   /** Settles all keys whose newest log row is not behind this one. */
   public void settleUpTo(long seq) throws SQLException {
-    if (!empty) {
+    if (!recent.isEmpty() && anyHeldBack.number(0) != 0) {
+      spill();
+    }
+    if (empty) {
+      recent.removeUpTo(seq);
+    } else {
       settleUpTo.bind(1, seq).update();
-      empty = any.number(0) == 0;
+      lookAtTable();
     }
     if (unread != null) {
       read = Math.max(read, Math.min(seq, unread.newest()));
@@ -200,6 +236,7 @@ public final class PendingKeys implements AutoCloseable {
 
   public void forEach(Visitor visitor) throws SQLException {
     readNow();
+    spill();
     if (!empty) {
       all.forEach(row -> visitor.visit(row.number(0), row.bytes(1), row.number(2)));
     }
@@ -208,6 +245,7 @@ public final class PendingKeys implements AutoCloseable {
   /** The newest log rows of the pending keys of one table. */
   void forEach(long table, SeqVisitor visitor) throws SQLException {
     readNow();
+    spill();
     if (!empty) {
       ofTable.bind(1, table).forEach(row -> visitor.visit(row.number(0)));
     }
@@ -224,12 +262,14 @@ public final class PendingKeys implements AutoCloseable {
   long committed() {
     unread = null;
     committedRead = read;
+    recent.commit();
     return read;
   }
 
   void rolledBack() {
     unread = null;
-    empty = false; // what was settled may be there again
+    recent.rollBack();
+    empty = !recent.isEmpty(); // else what was settled may be in the table again
     read = committedRead;
   }
 

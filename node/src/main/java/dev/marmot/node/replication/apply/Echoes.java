@@ -107,7 +107,7 @@ final class Echoes {
         .anyMatch(
             row ->
                 row.over()
-                    || (keys.get(row.keyHash()) == null && window.isUnseen(changes, row, rules))
+                    || (window.isUnseen(changes, row, rules) && keys.get(row.keyHash()) == null)
                     || (others && outlook.hasUniqueIndexes(row.table())));
   }
 

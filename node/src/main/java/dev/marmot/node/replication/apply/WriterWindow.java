@@ -15,13 +15,23 @@ import org.jspecify.annotations.Nullable;
  * Who wrote which key last, over the newest positions: tells whether a write had seen the row that
  * it replaces. Bounded by the number of keys; what falls out is decided by the order log alone, so
  * the window is the same on every node. Confined to the applier thread.
+ *
+ * <p>Keys are looked up only where writers did not see each other, so records are sorted in by
+ * their keys only then.
  */
 public final class WriterWindow {
   private final int capacity;
   private final Deque<WriterEntry> entries = new ArrayDeque<>();
   private final KeyHashMap<WriterEntry> newest = new KeyHashMap<>();
+
+  /** The newest of the entries, whose keys are not in the map yet. */
+  private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
+
   private long start;
   private int keys;
+
+  /** Position of the newest record that is of another file than the last one. */
+  private long beforeLastWriter = -1;
 
   public WriterWindow(int capacity, List<WriterEntry> stored, long start) {
     this.capacity = capacity;
@@ -31,6 +41,12 @@ public final class WriterWindow {
 
   /** The record that wrote the key last; null when it is unknown. */
   @Nullable WriterEntry lastWriter(long keyHash) {
+    while (!unsorted.isEmpty()) {
+      WriterEntry entry = unsorted.removeFirst();
+      for (long hash : entry.keyHashes()) {
+        newest.put(hash, entry);
+      }
+    }
     return newest.get(keyHash);
   }
 
@@ -39,32 +55,27 @@ public final class WriterWindow {
    * origin of the image when it captured.
    */
   boolean isUnseen(ChangeSet changes, RowImage image, ProtocolRules rules) {
-    WriterEntry writer = lastWriter(image.keyHash());
     boolean over = image.over() && rules.keep(Rule.OVER);
+    if (!over && !hasUnseen(changes)) {
+      return false;
+    }
+    WriterEntry writer = lastWriter(image.keyHash());
     return writer == null
         ? changes.base() + 1 < start || over
-        : (writer.origin() != changes.origin() || writer.file() != changes.file())
-            && (writer.position() > changes.base() || over);
+        : !isOf(writer, changes) && (writer.position() > changes.base() || over);
   }
 
   /**
    * Whether anybody else may have written any row that the origin had not applied when it captured.
    */
   boolean hasUnseen(ChangeSet changes) {
-    if (changes.base() + 1 < start) {
-      return true;
-    }
-    Iterator<WriterEntry> newestFirst = entries.descendingIterator();
-    while (newestFirst.hasNext()) {
-      WriterEntry entry = newestFirst.next();
-      if (entry.position() <= changes.base()) {
-        return false;
-      }
-      if (entry.origin() != changes.origin() || entry.file() != changes.file()) {
-        return true;
-      }
-    }
-    return false;
+    WriterEntry last = entries.peekLast();
+    long other = last == null || isOf(last, changes) ? beforeLastWriter : last.position();
+    return changes.base() + 1 < start || other > changes.base();
+  }
+
+  private static boolean isOf(WriterEntry entry, ChangeSet changes) {
+    return entry.origin() == changes.origin() && entry.file() == changes.file();
   }
 
   /** Whether all that is behind a position is still remembered when so many keys are added. */
@@ -103,15 +114,22 @@ public final class WriterWindow {
   }
 
   private void insert(WriterEntry entry) {
+    WriterEntry last = entries.peekLast();
+    if (last != null && (last.origin() != entry.origin() || last.file() != entry.file())) {
+      beforeLastWriter = last.position();
+    }
     entries.addLast(entry);
     keys += entry.keyHashes().length;
-    for (long hash : entry.keyHashes()) {
-      newest.put(hash, entry);
-    }
+    unsorted.addLast(entry);
   }
 
+  /** The oldest one, which has left the entries already. */
   private void forget(WriterEntry entry) {
     keys -= entry.keyHashes().length;
+    if (unsorted.size() > entries.size()) {
+      unsorted.removeFirst();
+      return;
+    }
     for (long hash : entry.keyHashes()) {
       newest.remove(hash, entry);
     }
