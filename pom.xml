@@ -457,6 +457,7 @@
                     <ignoreClass>org.apache.ratis.util.AwaitForSignal</ignoreClass>
                     <ignoreClass>org.apache.ratis.util.AwaitToRun</ignoreClass>
                     <ignoreClass>org.apache.ratis.util.JmxRegister</ignoreClass>
+                    <ignoreClass>org.apache.ratis.util.JvmPauseMonitor*</ignoreClass>
                   </ignoreClasses>
                   <scopes>
                     <scope>compile</scope>

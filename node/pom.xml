@@ -288,6 +288,7 @@
                     <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>
                     <exclude>org/apache/ratis/util/JmxRegister.class</exclude>
+                    <exclude>org/apache/ratis/util/JvmPauseMonitor*.class</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -300,6 +301,15 @@
                     <exclude>META-INF/native/**</exclude>
                     <!-- Its copies of Guava and protobuf: see the relocations. -->
                     <exclude>org/apache/ratis/thirdparty/com/google/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- The messages of Ratis' other transports, and of its tests. -->
+                  <artifact>org.apache.ratis:ratis-proto</artifact>
+                  <excludes>
+                    <exclude>org/apache/ratis/proto/grpc/**</exclude>
+                    <exclude>org/apache/ratis/proto/netty/**</exclude>
+                    <exclude>org/apache/ratis/test/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -141,6 +141,7 @@
     if (!status.ready) return ["bad", `${name(status.node)} does not replicate`, status.reasons[0] || "It is starting."];
     const problem = status.members.find((member) => member.summary && member.summary.problem);
     if (problem) return ["warn", `Look at ${name(problem.node)}`, problem.summary.problem];
+    if (status.catchingUp) return ["warn", `${name(status.node)} is catching up`, status.catchingUp];
     if (status.warnings.length) return ["warn", "It replicates, and has something to say", status.warnings[0]];
     const delays = status.members.map((member) => (member.summary ? member.summary.delayMedianMillis : 0)).filter(Boolean);
     return ["good", "All is well", `${plural(status.members.length, "node", "nodes")} in step.` +

@@ -1,9 +1,13 @@
 package dev.marmot.raft;
 
 import java.time.Duration;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +27,21 @@ public final class JobThread {
     ScheduledThreadPoolExecutor executor =
         new ScheduledThreadPoolExecutor(1, task -> daemon(name, task));
     executor.setRemoveOnCancelPolicy(true);
+    executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     executor.setKeepAliveTime(LINGER_SECONDS, TimeUnit.SECONDS);
     executor.allowCoreThreadTimeOut(true);
     return executor;
+  }
+
+  /** The same with as many threads as there are tasks at once. */
+  public static ExecutorService pool(String name) {
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        LINGER_SECONDS,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        task -> daemon(name, task));
   }
 
   /**
@@ -42,6 +58,20 @@ public final class JobThread {
       Duration first,
       Duration pause,
       Runnable round) {
+    repeat(thread, what, first, () -> pause, round);
+  }
+
+  /**
+   * The same with pauses that differ, so that a node at rest wakes seldom.
+   *
+   * @param pause is asked after each round, on its thread
+   */
+  public static void repeat(
+      ScheduledExecutorService thread,
+      String what,
+      Duration first,
+      Supplier<Duration> pause,
+      Runnable round) {
     Runnable guarded =
         () -> {
           try {
@@ -52,10 +82,9 @@ public final class JobThread {
                 .setCause(e)
                 .log("a round failed, the next one tries again");
           }
+          repeat(thread, what, pause.get(), pause, round); // refused once it is closed
         };
-    var unused =
-        thread.scheduleWithFixedDelay(
-            guarded, first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
+    var unused = thread.schedule(guarded, first.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** A thread that keeps no process alive, and that the caller starts. */

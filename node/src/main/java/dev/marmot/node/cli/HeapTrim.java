@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.marmot.raft.JobThread;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -16,6 +17,8 @@ final class HeapTrim implements AutoCloseable {
   /** A heap that has grown by less since it was trimmed stays as it is. */
   private static final long WORTH_BYTES = 64 << 20;
 
+  private static final String MOST_FREE = "MaxHeapFreeRatio";
+
   private final ScheduledExecutorService thread = JobThread.open("heap-trim");
   private long collections;
   private long trimmedTo;
@@ -25,7 +28,8 @@ final class HeapTrim implements AutoCloseable {
     JobThread.repeat(thread, "giving memory back", EVERY, EVERY, this::look);
   }
 
-  private void look() {
+  /** One round. */
+  void look() {
     long before = collections;
     collections =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
@@ -33,8 +37,21 @@ final class HeapTrim implements AutoCloseable {
             .sum();
     Runtime java = Runtime.getRuntime();
     if (collections == before && java.totalMemory() > trimmedTo + WORTH_BYTES) {
-      System.gc();
+      collect();
       trimmedTo = java.totalMemory();
+    }
+  }
+
+  /** Java would keep up to 70 % of the heap free: good under load, but not now. */
+  private static void collect() {
+    HotSpotDiagnosticMXBean java =
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    String usual = java.getVMOption(MOST_FREE).getValue();
+    java.setVMOption(MOST_FREE, java.getVMOption("MinHeapFreeRatio").getValue());
+    try {
+      System.gc();
+    } finally {
+      java.setVMOption(MOST_FREE, usual);
     }
   }
 

@@ -60,6 +60,9 @@ final class StatusTable {
         .appendTo(text);
     members(text, status.getMembersList());
     logs(text, status.getLogsList());
+    if (!status.getCatchingUp().isEmpty()) {
+      text.append("\ncatching up: ").append(status.getCatchingUp());
+    }
     status.getReasonsList().forEach(reason -> text.append("\nnot ready: ").append(reason));
     status.getWarningsList().forEach(warning -> text.append("\nwarning: ").append(warning));
     if (!status.getLastError().isEmpty()) {

@@ -35,11 +35,16 @@ public final class ConflictExchange implements AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+  /** When nothing was ordered in so many rounds, only one in so many asks. */
+  private static final int STILL_ROUNDS = 5;
+
   private final RaftNode raft;
   private final SqliteReplicaStore store;
   private final Replicator replicator;
   private final Map<NodeId, Place> places = new HashMap<>();
   private final PeerRounds rounds;
+  private long position;
+  private long still;
 
   /** Up to where the log of another node's file was read. */
   private record Place(long file, long id) {}
@@ -57,6 +62,12 @@ public final class ConflictExchange implements AutoCloseable {
   }
 
   private void round(List<Member> others) {
+    long before = position;
+    position = replicator.state().position();
+    still = position == before ? still + 1 : 0;
+    if (still > STILL_ROUNDS && still % STILL_ROUNDS != 0) {
+      return;
+    }
     for (Member member : others) {
       try {
         ask(member.id());

@@ -45,6 +45,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private volatile BiConsumer<Fence, Long> onFence = (fence, position) -> {};
   private volatile Consumer<RuntimeException> onOlderCopy = failure -> {};
   private volatile Runnable onEntry = () -> {};
+  private volatile Runnable onBehind = () -> {};
   private volatile SchemaHold hold = SchemaHold.none();
   private volatile Timings timings = Timings.NONE;
   private volatile long newestEntry = LogPosition.NONE.index();
@@ -97,6 +98,11 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   /** Sets who is woken when a log has another entry; it must not block. */
   public void onEntry(Runnable wake) {
     onEntry = wake;
+  }
+
+  /** Sets who is woken when a snapshot may have become necessary; it must not block. */
+  public void onBehind(Runnable wake) {
+    onBehind = wake;
   }
 
   /** Where the chunks are, for whoever reads the logs besides. */
@@ -202,6 +208,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
         .log("behind what the leader still has");
     CompletionStage<Floor> allowed = parts.skips().behind(logId, floor);
     wake(Replication::wakeOrigin);
+    onBehind.run();
     return allowed;
   }
 
@@ -212,6 +219,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
       newestEntry = Math.max(newestEntry, floor.index() - 1);
     }
     wake(Replication::wakeApplier);
+    onBehind.run();
   }
 
   private void wake(Consumer<Replication> part) {

@@ -6,14 +6,14 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** Wakes a thread; a signal that comes while it is busy is kept until it waits. Thread-safe. */
-final class Signal {
+public final class Signal {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition raised = lock.newCondition();
 
   @GuardedBy("lock")
   private boolean pending;
 
-  void raise() {
+  public void raise() {
     lock.lock();
     try {
       pending = true;
@@ -24,7 +24,7 @@ final class Signal {
   }
 
   /** Waits until the signal is raised or the time is over, and lowers it. */
-  void await(long millis) throws InterruptedException {
+  public void await(long millis) throws InterruptedException {
     lock.lock();
     try {
       long nanos = TimeUnit.MILLISECONDS.toNanos(millis);

@@ -3,7 +3,9 @@ package dev.marmot.node.snapshot;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.Signal;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
@@ -18,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class Recovery implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
   private static final long LOOK_MILLIS = 250;
+  private static final long CALM_MILLIS = 2_000;
   private static final Duration PATIENCE = Duration.ofMinutes(10);
 
   /** The writes that a donor waits for are ordered sooner, when that is possible at all. */
@@ -43,6 +47,7 @@ public final class Recovery implements AutoCloseable {
   private final Path directory;
   private final Path database;
   private final Thread thread;
+  private final Signal fellBehind = new Signal();
   private volatile boolean running = true;
   private volatile @Nullable String problem;
   private volatile String coming = "";
@@ -69,6 +74,7 @@ public final class Recovery implements AutoCloseable {
   }
 
   public void start() {
+    replicator.onBehind(fellBehind::raise);
     thread.start();
   }
 
@@ -87,17 +93,23 @@ public final class Recovery implements AutoCloseable {
   private void run() {
     try {
       while (running) {
-        look();
-        Thread.sleep(LOOK_MILLIS); // what is needed changes in the logs, the file and the peers
+        Set<LogId> behind = replicator.behindOwnLogs();
+        raft.mayNotLead(behind);
+        OptionalLong needed = replicator.snapshotNeeded();
+        look(needed);
+        // What is needed changes in the logs, the file and the peers.
+        if (behind.isEmpty() && needed.isEmpty() && replicator.progress().isPresent()) {
+          fellBehind.await(CALM_MILLIS);
+        } else {
+          Thread.sleep(LOOK_MILLIS); // the peers do not tell
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the node closes
     }
   }
 
-  private void look() throws InterruptedException {
-    raft.mayNotLead(replicator.behindOwnLogs());
-    OptionalLong needed = replicator.snapshotNeeded();
+  private void look(OptionalLong needed) throws InterruptedException {
     if (needed.isEmpty()) {
       problem = null;
       return;

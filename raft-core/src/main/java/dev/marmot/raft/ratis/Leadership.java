@@ -50,6 +50,7 @@ final class Leadership {
   private static final Duration SETTLE = Duration.ofSeconds(2);
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(20);
   private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration FOLLOWER_TICK = Duration.ofSeconds(1);
 
   /** In ticks: how often members are asked whether they may lead. */
   private static final int ASK_EVERY = 4;
@@ -70,6 +71,7 @@ final class Leadership {
   private final Map<NodeId, Boolean> able = new ConcurrentHashMap<>();
 
   // Confined to the timer thread, like the balancer.
+  private boolean leading;
   private boolean moving;
   private int ticks;
   private volatile boolean settled;
@@ -91,7 +93,8 @@ final class Leadership {
   }
 
   void start() {
-    JobThread.repeat(timer, "balancing leaders", TICK, TICK, this::tick);
+    JobThread.repeat(
+        timer, "balancing leaders", TICK, () -> leading ? TICK : FOLLOWER_TICK, this::tick);
   }
 
   Map<String, PeerHandler> handlers() {
@@ -262,7 +265,8 @@ final class Leadership {
   }
 
   private void tick() {
-    if (!logs.leads(LogId.ORDER)) {
+    leading = logs.leads(LogId.ORDER);
+    if (!leading) {
       balancer.notLeading();
       able.clear();
     } else if (ticks++ % ASK_EVERY == 0) {

@@ -34,6 +34,9 @@ final class LeadershipGate {
   private static final Logger logger = LoggerFactory.getLogger(LeadershipGate.class);
   private static final Duration EVERY = Duration.ofMillis(200);
 
+  /** While it may lead everything: it is told when that ends. */
+  private static final Duration CALM = Duration.ofSeconds(1);
+
   private final Supplier<Set<LogId>> forbidden;
   private volatile boolean drained;
   private final RaftServer server;
@@ -66,7 +69,12 @@ final class LeadershipGate {
   }
 
   void start() {
-    JobThread.repeat(timer, "keeping from leading", Duration.ZERO, EVERY, this::tick);
+    JobThread.repeat(
+        timer,
+        "keeping from leading",
+        Duration.ZERO,
+        () -> open() && paused.isEmpty() ? CALM : EVERY,
+        this::tick);
   }
 
   /** Whether this node may lead every log. Thread-safe. */

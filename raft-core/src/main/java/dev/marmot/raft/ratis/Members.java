@@ -6,6 +6,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.AddressBook;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -22,6 +24,7 @@ import org.apache.ratis.server.RaftServer;
 /** Who takes part in which log, as this node's copies know it. Thread-safe. */
 final class Members {
   private final Map<RaftPeerId, Member> given = new LinkedHashMap<>();
+  private final Map<LogId, Roles> roles = new ConcurrentHashMap<>();
   private volatile List<Member> latest;
   private final RaftPeerId self;
   private final LogCopies copies;
@@ -76,17 +79,33 @@ final class Members {
   }
 
   Set<NodeId> voters(LogId log) {
-    return nodes(log, RaftPeerRole.FOLLOWER);
+    return roles(log).map(Roles::voters).orElse(Set.of());
   }
 
   Set<NodeId> listeners(LogId log) {
-    return nodes(log, RaftPeerRole.LISTENER);
+    return roles(log).map(Roles::listeners).orElse(Set.of());
   }
 
-  private Set<NodeId> nodes(LogId log, RaftPeerRole role) {
+  /** The nodes of a log, in order of their ids; they are asked for often and change seldom. */
+  private record Roles(RaftConfiguration of, Set<NodeId> voters, Set<NodeId> listeners) {}
+
+  private Optional<Roles> roles(LogId log) {
+    RaftConfiguration now = copies.division(log).map(RaftServer.Division::getRaftConf).orElse(null);
+    if (now == null) {
+      return Optional.empty();
+    }
+    Roles known = roles.get(log);
+    if (known == null || known.of() != now) {
+      known = new Roles(now, nodes(now, RaftPeerRole.FOLLOWER), nodes(now, RaftPeerRole.LISTENER));
+      roles.put(log, known);
+    }
+    return Optional.of(known);
+  }
+
+  private static Set<NodeId> nodes(RaftConfiguration members, RaftPeerRole role) {
     Set<NodeId> nodes = new TreeSet<>();
-    peers(log, role).forEach(peer -> RaftNames.node(peer.getId()).ifPresent(nodes::add));
-    return nodes;
+    members.getAllPeers(role).forEach(peer -> RaftNames.node(peer.getId()).ifPresent(nodes::add));
+    return Collections.unmodifiableSet(nodes);
   }
 
   /** The name of a node in a log. */

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.sqlite.SQLiteJDBCLoader;
 import org.sqlite.util.LibraryLoaderUtil;
+import org.sqlite.util.OSInfo;
 
 /**
  * Loads SQLite itself. The driver would unpack it into the common temporary directory, where a
@@ -50,11 +51,19 @@ final class NativeLibrary {
     String name = LibraryLoaderUtil.getNativeLibName();
     try (InputStream packed =
         SQLiteJDBCLoader.class.getResourceAsStream(
-            LibraryLoaderUtil.getNativeLibResourcePath() + "/" + name)) {
+            "/org/sqlite/native/" + system() + "/" + OSInfo.getArchName() + "/" + name)) {
       if (packed != null) {
         Files.copy(packed, directory.resolve(name));
       }
     }
+  }
+
+  /** On Linux the driver would start a process, to find out whether this is Android. */
+  private static String system() {
+    if (System.getProperty("os.name").equals("Linux")) {
+      return OSInfo.isMusl() ? "Linux-Musl" : "Linux";
+    }
+    return OSInfo.getOSName();
   }
 
   private static void delete(Path directory) throws IOException {

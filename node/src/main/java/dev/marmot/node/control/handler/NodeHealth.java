@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,10 +28,10 @@ import org.slf4j.LoggerFactory;
 public final class NodeHealth implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeHealth.class);
   private static final int MOST_WARNINGS = 20;
-  private static final long WATCH_MILLIS = 100;
+  private static final Duration WATCH = Duration.ofMillis(100);
 
   /** While it replicates; a look costs a millisecond. */
-  private static final long CALM_MILLIS = 500;
+  private static final Duration CALM = Duration.ofSeconds(1);
 
   private static final Duration MOVING = Duration.ofSeconds(1);
 
@@ -46,6 +45,7 @@ public final class NodeHealth implements AutoCloseable {
   private final Map<LogId, NodeId> leaders = new ConcurrentHashMap<>();
   private final long startedNanos = System.nanoTime();
   private final ConcurrentLinkedDeque<String> warnings = new ConcurrentLinkedDeque<>();
+  private volatile CatchUp catchUp;
   private volatile boolean everReady;
   private volatile State announced = State.STARTING;
 
@@ -63,28 +63,22 @@ public final class NodeHealth implements AutoCloseable {
     this.obstacles = List.copyOf(obstacles);
     this.standing = standing;
     this.timer = JobThread.open(node.config().self() + "-state");
+    this.catchUp = CatchUp.from(place());
   }
 
   /** Begins to log. */
   public void start() {
-    timer.execute(this::watch);
-  }
-
-  /** Ends when the timer is closed, and refuses the next look. */
-  private void watch() {
-    try {
-      look();
-    } catch (RuntimeException e) {
-      (timer.isShutdown() ? log.atDebug() : log.atWarn())
-          .setCause(e)
-          .log("looking at the state failed");
-    }
-    long pause = announced == State.REPLICATING ? CALM_MILLIS : WATCH_MILLIS;
-    var unused = timer.schedule(this::watch, pause, TimeUnit.MILLISECONDS);
+    JobThread.repeat(
+        timer,
+        "looking at the state",
+        Duration.ZERO,
+        () -> announced == State.REPLICATING ? CALM : WATCH,
+        this::look);
   }
 
   private void look() {
     tellLeaders();
+    catchUp = catchUp.next(place());
     State now = state();
     everReady |= now == State.REPLICATING;
     if (now == announced) {
@@ -109,6 +103,19 @@ public final class NodeHealth implements AutoCloseable {
           log.atError().addKeyValue("reason", replicator.error().orElse("")).log("stopped");
       case STARTING -> log.atInfo().log("starting");
     }
+  }
+
+  private CatchUp.Look place() {
+    return new CatchUp.Look(
+        Duration.ofNanos(uptimeNanos()),
+        replicator.state().position(),
+        replicator.newestPosition(),
+        replicator.appliedRows());
+  }
+
+  /** How far this node is with a backlog; empty when it has none. */
+  String catchingUp() {
+    return catchUp.words();
   }
 
   /** That a leader changes is worth a line, not who is the first. */

@@ -54,6 +54,7 @@ record StatusHandler(
         .addAllWarnings(replicator.unreadable().stream().toList())
         .setAppliedChangeSets(replicator.appliedChangeSets())
         .setAppliedRows(replicator.appliedRows())
+        .setCatchingUp(health.catchingUp())
         .setLongestApplyMillis(replicator.longestApplyMillis())
         .setPeerSecurity(config.security().words())
         .setRefusedEntries(replicator.refusedEntries())

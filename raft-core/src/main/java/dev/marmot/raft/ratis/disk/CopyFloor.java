@@ -39,6 +39,9 @@ public final class CopyFloor {
   @GuardedBy("this")
   private @Nullable CopyStart stored;
 
+  @GuardedBy("this")
+  private @Nullable Look notDue;
+
   private volatile @Nullable CopyStart published;
 
   public CopyFloor(Retention retention) {
@@ -53,6 +56,7 @@ public final class CopyFloor {
   /** Reads the floor file in the directory of the log. */
   public synchronized void open(Path groupDirectory) throws IOException {
     group = groupDirectory;
+    notDue = null;
     Path file = file(groupDirectory);
     if (Files.exists(file)) {
       stored = CopyStart.of(LogFloor.parseFrom(Files.readAllBytes(file)));
@@ -110,6 +114,19 @@ public final class CopyFloor {
 
   /** Whether raising the copy's floor is worth the work now. */
   public synchronized boolean due(long committed) throws IOException {
+    Look look = new Look(committed, allowed.isEmpty() ? -1 : allowed.lastKey(), retention);
+    if (look.equals(notDue) || !isDue(committed)) {
+      notDue = look;
+      return false;
+    }
+    return true;
+  }
+
+  /** All that the answer depends on; to find it, the folder of the log is read. */
+  private record Look(long committed, long allowed, Retention retention) {}
+
+  @GuardedBy("this")
+  private boolean isDue(long committed) throws IOException {
     Optional<Floor> next = next(committed);
     if (next.isEmpty()) {
       return false;

@@ -19,7 +19,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -81,7 +80,7 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
     this.port = port;
     String name = port.service().self() + "-raft-"; // the server has no name yet
     this.timer = JobThread.open(name + "ticks");
-    this.workers = Executors.newCachedThreadPool(task -> JobThread.daemon(name + "worker", task));
+    this.workers = JobThread.pool(name + "worker");
   }
 
   @Override
