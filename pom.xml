@@ -53,6 +53,8 @@
     <snakeyaml.version>3.2</snakeyaml.version>
     <slf4j.version>2.0.20</slf4j.version>
     <sqlite.version>3.54.1.0</sqlite.version>
+    <!-- Most tests are over before the second compiler has paid off. -->
+    <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
     <uplot.version>1.6.30</uplot.version>
     <vertx.version>5.0.7</vertx.version>
     <zstd.version>1.5.7-7</zstd.version>
@@ -348,8 +350,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Most tests are over before the second compiler has paid off. -->
-            <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+            <argLine>${test.jvm}</argLine>
             <forkCount>2</forkCount>
             <!-- The longest classes have late names, and should begin early. -->
             <runOrder>reversealphabetical</runOrder>
@@ -361,7 +362,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+            <argLine>${test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -527,4 +528,17 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Only the tests that kill processes for minutes; CI runs them after all others. -->
+      <id>campaigns</id>
+      <properties>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+        <it.test>**/cluster/*Campaign</it.test>
+        <skipITs>false</skipITs>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+  </profiles>
 </project>

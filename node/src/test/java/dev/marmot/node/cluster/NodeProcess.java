@@ -6,8 +6,10 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,8 +129,11 @@ final class NodeProcess {
       throw new IllegalStateException("cannot test: " + jar + " is missing; run `mvn package`");
     }
     List<String> command = List.copyOf(script("marmot"));
-    try {
-      // Makes the archive of loaded classes, which several nodes would else make at the same time.
+    Path lock = jar.resolveSibling("launcher.lock");
+    try (FileChannel turn =
+        FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      // Makes the archive of loaded classes, which several nodes and tests would else make at once.
+      var unusedLock = turn.lock();
       List<String> version = new ArrayList<>(command);
       version.add("--version");
       var unused = Tools.run(version, "");

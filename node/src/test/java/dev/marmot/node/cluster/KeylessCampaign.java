@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Where SQLite chooses the keys, all nodes choose alike, and all rows stay: those without a
  * declared key, and with {@code --inserted-twice keep-both} those with an INTEGER PRIMARY KEY.
  */
-class KeylessIT {
+class KeylessCampaign {
   private static final int KILLS = 5;
 
   private static final String SCHEMA =
