@@ -49,6 +49,8 @@ class Faults:
             kind = deck.pop()
             missing.discard(kind)
             self.note(kind)
+            if not self.short:  # a run takes many minutes
+                print(f"{time.strftime('%H:%M:%S')} {kind}; kinds still to come: {len(missing)}", flush=True)
             self.over = None
             if kinds[kind]():
                 self.count[kind] += 1
