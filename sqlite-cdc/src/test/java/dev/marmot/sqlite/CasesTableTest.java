@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /** The table of cases in docs/cases.md names tests that exist. */
 final class CasesTableTest {
   private static final Path ROOT = Path.of("..");
-  private static final Pattern NAMED = Pattern.compile("`([A-Z]\\w+(?:Test|IT))\\.(\\w+)`");
+  private static final Pattern NAMED =
+      Pattern.compile("`([A-Z]\\w+(?:Test|IT|Campaign))\\.(\\w+)`");
   private static final Pattern NUMBERED =
       Pattern.compile("(?m)^\\| (\\d+) \\|.*`\\w+\\.\\w+` \\|$");
 
