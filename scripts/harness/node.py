@@ -2,11 +2,13 @@
 import contextlib
 import json
 import os
+import re
 import signal
 import socket
 import sqlite3
 import subprocess
 import time
+import urllib.error
 import urllib.request
 
 from .program import Program, kill_together
@@ -173,8 +175,9 @@ class Node(Program):
         try:
             state = self.ask("/readyz").decode()
         except OSError as e:
-            state = e
-        return f"{self.name} lives, see the threads in {self.log}: {state}"
+            state = e.read().decode() if isinstance(e, urllib.error.HTTPError) else e
+        waits = re.findall(r'(?m)^"(main|n\d+-(?:applier|origin))".*(?:\n.+)*?\n\tat dev.marmot.(\S+)', self.said())
+        return f"{self.name} lives, see the threads in {self.log}: {state}; {dict(waits)}"
 
     def connect(self):
         """A connection to its SQLite file, as an application has one; every statement is a transaction."""

@@ -203,7 +203,8 @@ class Run:
             "transactions": len(history.transactions),
             "of them not acknowledged": sum(tx.acked is None for tx in history.transactions),
             "of them had seen new ones of others": chains,
-            "seconds of the longest": max((line["took"] for line in lines if line["t"] == "ack"), default=0),
+            **{f"seconds of the longest {what}": max((line["took"] for line in lines if line["t"] == kind), default=0)
+               for what, kind in (("transaction", "ack"), ("checkpoint", "checkpoint"))},
             "snapshots read": len(snapshots), "barriers passed": len(self.passed)})
         faults, operations, conflicts = (
             self.faults.coverage(self.kinds, history), coverage.operations(history), coverage.conflicts(logs))

@@ -217,8 +217,10 @@ class Writer:
         raise AssertionError(f"not refused: {sql} {values}")
 
     def checkpoint(self):
+        """It keeps the write lock until no reader needs the write-ahead log, also none of the node's."""
+        asked = time.monotonic()
         self.db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
-        self.journal.add(t="checkpoint", at=time.monotonic())
+        self.journal.add(t="checkpoint", at=time.monotonic(), took=round(time.monotonic() - asked, 4))
 
 
 def main(task):

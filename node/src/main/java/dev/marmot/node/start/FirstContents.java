@@ -3,11 +3,11 @@ package dev.marmot.node.start;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
+import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * What a file held when its changes began to be logged, and whether the nodes have agreed on it:
@@ -56,17 +56,10 @@ public final class FirstContents {
     store.sync();
   }
 
-  /**
-   * Reads what was there before changes began to be logged, and keeps that.
-   *
-   * @param progress told which table is being read
-   */
-  public static FirstContent begin(
-      dev.marmot.sqlite.content.InitialContent reading,
-      SqliteReplicaStore store,
-      Consumer<String> progress) {
+  /** Reads what was there before changes began to be logged, and keeps that. */
+  public static FirstContent begin(InitialContent reading, SqliteReplicaStore store) {
     List<TableSummary> tables =
-        reading.tables(progress).stream()
+        reading.tables().stream()
             .map(
                 table ->
                     TableSummary.newBuilder()

@@ -78,7 +78,11 @@ public final class Startup {
 
   /** Opens the file; throws, with a message for the operator, when something does not fit. */
   public Prepared prepare() throws IOException {
-    InitialContent reading = new InitialContent(config.database(), config.replication().excluded());
+    InitialContent reading =
+        new InitialContent(
+            config.database(),
+            config.replication().excluded(),
+            table -> progress.accept("reads the file for the first comparison: " + table));
     try (reading) {
       return prepare(reading);
     }
@@ -322,13 +326,7 @@ public final class Startup {
       }
       return FirstContents.taken();
     }
-    FirstContent content =
-        noted.orElseGet(
-            () ->
-                FirstContents.begin(
-                    reading,
-                    store,
-                    table -> progress.accept("reads the file for the first comparison: " + table)));
+    FirstContent content = noted.orElseGet(() -> FirstContents.begin(reading, store));
     int seed = config.raft().seedFrom().map(NodeId::value).orElse(config.self().value());
     return content.getAgreed() || seed == config.self().value()
         ? content

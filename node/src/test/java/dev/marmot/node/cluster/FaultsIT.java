@@ -17,8 +17,6 @@ class FaultsIT {
   private static final String SCHEMA =
       """
       CREATE TABLE acked(id INTEGER PRIMARY KEY, node INTEGER, n INTEGER, pad TEXT);
-      CREATE TABLE counters(node INTEGER PRIMARY KEY, n INTEGER);
-      INSERT INTO counters VALUES(1,0),(2,0),(3,0);
       """;
 
   private static final Pattern NOISE = Pattern.compile("WARN|ERROR|Exception|^\\s+at |^Caused by");

@@ -67,6 +67,7 @@ public final class MigrationWatch implements AutoCloseable {
       Hooks hooks,
       BookkeepingMemory memory,
       Pin pin,
+      BooleanSupplier sound,
       StoreOptions options)
       throws SQLException {
     this.connection = connection;
@@ -81,17 +82,25 @@ public final class MigrationWatch implements AutoCloseable {
     Optional<KnownFile> before = SchemaMemory.load(connection);
     this.known = before.isPresent() ? before.get() : SchemaMemory.begin(connection, options);
     this.writer = new ReportingWriter(this::write, Checkpoints.of(following, this::movePin));
+    this.keeper = new PinKeeper(options.name(), pin, () -> known.header(), sound);
+  }
+
+  /** Call once. The keeper comes first: a checkpoint that has the write lock waits for the pin. */
+  public void begin() throws SQLException {
+    if (options.keeps(SchemaRule.PIN_IS_RENEWED)) {
+      keeper.start();
+    }
     Preparation.clean(following, writer, pace.longestLock());
     writer.end();
     var unused = pin.renew(known.header());
-    this.keeper = new PinKeeper(options.name(), pin, () -> known.header());
   }
 
   /**
-   * Connects to a file that has Marmot's tables.
+   * Connects to a file that has Marmot's tables; holds nothing before {@link #begin}.
    *
    * @param following through which rows are applied; it stays the caller's
    * @param hooks leave it to others to find the rows that nobody logged
+   * @param sound whether a checkpoint may write into the file; throws when that is in doubt
    * @param options with a {@link StoreOptions#schema}
    */
   public static MigrationWatch open(
@@ -99,19 +108,15 @@ public final class MigrationWatch implements AutoCloseable {
       Connection following,
       Hooks hooks,
       BookkeepingMemory memory,
+      BooleanSupplier sound,
       StoreOptions options)
       throws SQLException {
-    Connection connection = file.connect();
-    boolean done = false;
+    Connection own = file.connect();
     try {
-      MigrationWatch watch =
-          new MigrationWatch(connection, following, hooks, memory, Pin.open(file), options);
-      done = true;
-      return watch;
-    } finally {
-      if (!done) {
-        connection.close();
-      }
+      return new MigrationWatch(own, following, hooks, memory, Pin.open(file), sound, options);
+    } catch (SQLException | RuntimeException e) {
+      own.close();
+      throw e;
     }
   }
 
@@ -296,13 +301,6 @@ public final class MigrationWatch implements AutoCloseable {
   public void movePin() {
     if (!adopting && options.keeps(SchemaRule.PIN_IS_RENEWED)) {
       PinKeeper.move(pin, known.header());
-    }
-  }
-
-  /** From now on the pin moves by itself, as long as the file is sound. Call once. */
-  public void keepPin(BooleanSupplier sound) {
-    if (options.keeps(SchemaRule.PIN_IS_RENEWED)) {
-      keeper.start(sound);
     }
   }
 

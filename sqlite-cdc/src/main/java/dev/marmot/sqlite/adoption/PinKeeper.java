@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.adoption;
 
+import dev.marmot.sqlite.FileInDoubtException;
 import java.sql.SQLException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -26,8 +27,8 @@ final class PinKeeper implements AutoCloseable {
 
   private final Pin pin;
   private final Supplier<Header> known;
+  private final BooleanSupplier sound;
   private final Thread thread;
-  private volatile BooleanSupplier sound = () -> false;
   private volatile boolean resting;
   private long rounds;
   private long frames;
@@ -37,21 +38,18 @@ final class PinKeeper implements AutoCloseable {
    * Does nothing before {@link #start}.
    *
    * @param known the schema under which the pin may move
+   * @param sound whether the file is still itself: no checkpoint must write into another one. The
+   *     pin is let go for good when this throws a {@link FileInDoubtException}
    */
-  PinKeeper(String name, Pin pin, Supplier<Header> known) {
+  PinKeeper(String name, Pin pin, Supplier<Header> known, BooleanSupplier sound) {
+    this.sound = sound;
     this.pin = pin;
     this.known = known;
     this.thread = new Thread(this::run, name + "-pin");
     thread.setDaemon(true);
   }
 
-  /**
-   * Begins.
-   *
-   * @param sound whether the file is still itself: no checkpoint must write into another one
-   */
-  void start(BooleanSupplier sound) {
-    this.sound = sound;
+  void start() {
     thread.start();
   }
 
@@ -66,9 +64,7 @@ final class PinKeeper implements AutoCloseable {
   private void run() {
     while (!thread.isInterrupted()) {
       try {
-        if (sound.getAsBoolean()) {
-          round();
-        }
+        round();
       } catch (SQLException | RuntimeException e) {
         log.atDebug().setCause(e).log("pin not kept"); // whoever needs the file is told
       }
@@ -78,6 +74,17 @@ final class PinKeeper implements AutoCloseable {
 
   /** What it does ten times a second, and once a second while nobody writes. */
   void round() throws SQLException {
+    try {
+      if (sound.getAsBoolean()) {
+        keep();
+      }
+    } catch (FileInDoubtException e) {
+      resting = true;
+      pin.letGo();
+    }
+  }
+
+  private void keep() throws SQLException {
     Header header = known.get();
     if (!pin.renew(header).equals(header)) {
       resting = false;

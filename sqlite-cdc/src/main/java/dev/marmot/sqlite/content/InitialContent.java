@@ -3,6 +3,7 @@ package dev.marmot.sqlite.content;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
@@ -11,7 +12,6 @@ import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -19,6 +19,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>That moment is the very first install of the hooks: while it holds the write lock, a read
  * transaction begins here, so that what is read is what was written before, everything later is
  * logged, and nothing lies between. The rows are hashed in that read transaction, while the
- * application goes on writing.
+ * application goes on writing. That is done by a thread of its own: whoever opens the store needs
+ * the write lock again, which a checkpoint of the application may hold until the reading is over.
  *
  * <p>When the reading broke off, and the hooks are in the file already, the moment is gone: it
  * begins anew. The change log is emptied, and what was logged so far belongs to the content.
@@ -40,41 +45,68 @@ public final class InitialContent implements AutoCloseable {
 
   private final DatabaseFile file;
   private final TablePatterns excluded;
-  private @Nullable Connection reading;
+  private final Consumer<String> progress;
+  private @Nullable Reader reader;
 
-  /** Reads nothing yet; for {@link SqliteReplicaStore#open}. */
-  public InitialContent(Path database, TablePatterns excluded) {
+  private record Reader(Thread thread, Future<List<TableContent>> tables) {}
+
+  /**
+   * Reads nothing yet; for {@link SqliteReplicaStore#open}.
+   *
+   * @param progress told which table is being read, on another thread
+   */
+  public InitialContent(Path database, TablePatterns excluded, Consumer<String> progress) {
     this.file = new DatabaseFile(database, LOCK_WAIT);
     this.excluded = excluded;
+    this.progress = progress;
   }
 
   /** Begins to read; nobody can write meanwhile. */
   public void begin() throws SQLException {
     close();
     Connection connection = file.connectReadOnly();
-    reading = connection;
-    try (Statement snapshot = connection.createStatement()) {
-      snapshot.execute("BEGIN");
+    try {
+      Statements.execute(connection, "BEGIN");
       // A transaction reads from the moment of its first read on.
-      try (ResultSet any = snapshot.executeQuery("SELECT count(*) FROM main.sqlite_schema")) {
-        any.next();
-      }
+      var unused = Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema");
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
     }
+    FutureTask<List<TableContent>> tables = new FutureTask<>(() -> read(connection));
+    Thread thread = new Thread(tables, "first-content");
+    thread.setDaemon(true);
+    thread.start();
+    reader = new Reader(thread, tables);
   }
 
   /**
-   * Reads the rows, once. Only for a file of which nothing was ever sent, and that nobody else
-   * captures.
+   * Waits until the rows are read. Only for a file of which nothing was ever sent, and that nobody
+   * else captures.
    *
-   * @param progress told which table is being read
    * @return all tables that replicate, by name
    */
-  public List<TableContent> tables(Consumer<String> progress) {
+  public List<TableContent> tables() {
+    String what = "read the content of " + file.path();
     try {
-      if (reading == null) {
+      if (reader == null) {
         beginAnew();
       }
-      Connection from = Objects.requireNonNull(reading);
+      return Objects.requireNonNull(reader).tables().get();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot(what, e);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof SQLException cause
+          ? SqliteReplicationException.cannot(what, cause)
+          : new SqliteReplicationException("cannot " + what + ": " + e.getCause(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new SqliteReplicationException("cannot " + what + ": interrupted; start again", e);
+    }
+  }
+
+  private List<TableContent> read(Connection from) throws SQLException {
+    try (from) {
       List<TableContent> tables = new ArrayList<>();
       Collection<TableSchema> all = new SchemaReader(excluded).read(from).tables().values();
       for (TableSchema table : all) {
@@ -83,10 +115,6 @@ public final class InitialContent implements AutoCloseable {
         tables.add(content(from, table));
       }
       return List.copyOf(tables);
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the content of " + file.path(), e);
-    } finally {
-      close();
     }
   }
 
@@ -105,24 +133,33 @@ public final class InitialContent implements AutoCloseable {
     }
   }
 
+  /** Breaks the reading off, if nobody needed it. */
   @Override
   public void close() {
-    Connection open = reading;
-    reading = null;
-    if (open != null) {
+    Reader running = reader;
+    reader = null;
+    if (running != null) {
+      running.thread().interrupt();
       try {
-        open.close();
-      } catch (SQLException e) {
-        throw SqliteReplicationException.cannot("stop reading " + file.path(), e);
+        running.thread().join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // it ends by itself
       }
     }
+  }
+
+  private static boolean counts(List<SqliteValue> key) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException();
+    }
+    return !key.contains(SqliteValue.Null.NULL);
   }
 
   private static TableContent content(Connection connection, TableSchema table)
       throws SQLException {
     TableHash hash;
     try (TableScan scan = new TableScan(connection, table)) {
-      hash = scan.hash(row -> !row.key().contains(SqliteValue.Null.NULL));
+      hash = scan.hash(row -> counts(row.key()));
     }
     return new TableContent(
         Sql.fold(table.name()),

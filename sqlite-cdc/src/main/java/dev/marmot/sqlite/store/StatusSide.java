@@ -116,14 +116,7 @@ final class StatusSide implements AutoCloseable {
         in -> {
           try (Query query =
               new Query(in, "INSERT OR REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
-            while (true) {
-              try {
-                var unused = query.bind(1, key).bind(2, value).update();
-                return;
-              } catch (SQLException e) {
-                Waiting.orThrow(e, "save " + key);
-              }
-            }
+            Waiting.lock(() -> query.bind(1, key).bind(2, value).update(), "save " + key);
           }
         });
   }

@@ -46,26 +46,26 @@ record StoreSides(
   static StoreSides open(DatabaseFile file, StoreOptions options, Hooks.Moment first)
       throws SQLException, IOException {
     Hooks hooks = new Hooks(options.schemaReader(), first, options.gaps());
-    List<Connection> opened = new ArrayList<>();
+    List<AutoCloseable> opened = new ArrayList<>();
     try {
-      for (int i = 0; i < 3; i++) {
-        opened.add(file.connect());
-      }
-      Connection write = opened.get(0);
+      Connection write = connect(file, opened);
       file.useWal(write);
       boolean replicating = createTables(write);
       BookkeepingMemory memory = BookkeepingMemory.load(write, options.clock());
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
-      SchemaSide schema =
-          new SchemaSide(
-              writing,
-              options.schema().isPresent()
-                  ? Optional.of(MigrationWatch.open(file, write, hooks, memory, options))
-                  : Optional.empty());
-      CaptureSide capture = CaptureSide.open(opened.get(1), hooks, memory, options);
       FileWatch watch = FileWatch.open(file.path(), memory);
-      schema.watch().ifPresent(pinned -> pinned.keepPin(watch::isSound));
-      StatusSide status = new StatusSide(opened.get(2), options.schemaReader(), watch);
+      opened.add(watch);
+      Optional<MigrationWatch> migrations = Optional.empty();
+      if (options.schema().isPresent()) {
+        MigrationWatch pinned =
+            MigrationWatch.open(file, write, hooks, memory, watch::isSound, options);
+        opened.add(0, pinned);
+        pinned.begin();
+        migrations = Optional.of(pinned);
+      }
+      SchemaSide schema = new SchemaSide(writing, migrations);
+      CaptureSide capture = CaptureSide.open(connect(file, opened), hooks, memory, options);
+      StatusSide status = new StatusSide(connect(file, opened), options.schemaReader(), watch);
       StoreSides sides = new StoreSides(writing, capture, status, memory, watch, schema);
       opened.clear();
       return sides;
@@ -141,10 +141,17 @@ record StoreSides(
     return List.copyOf(warnings);
   }
 
-  private static void closeQuietly(Connection connection) {
+  private static Connection connect(DatabaseFile file, List<AutoCloseable> opened)
+      throws SQLException {
+    Connection connection = file.connect();
+    opened.add(connection);
+    return connection;
+  }
+
+  private static void closeQuietly(AutoCloseable part) {
     try {
-      connection.close();
-    } catch (SQLException e) {
+      part.close();
+    } catch (Exception e) {
       // The reason why opening failed is on its way to the caller.
       return;
     }

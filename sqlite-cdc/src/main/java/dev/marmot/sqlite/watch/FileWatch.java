@@ -39,6 +39,7 @@ public final class FileWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FileWatch.class);
 
   private static final Duration LOCK_WAIT = Duration.ofMillis(250);
+  private static final Duration UNWRITTEN = Duration.ofSeconds(2);
   private static final long LOOK_AGAIN_MILLIS = 10;
   private static final int LOOKS = 10;
 
@@ -266,14 +267,15 @@ public final class FileWatch implements AutoCloseable {
     return first;
   }
 
-  /** Looks now, and says whether the file is itself beyond doubt. */
+  /**
+   * Looks now, and says whether a checkpoint may write into the file. What is unclear although
+   * nobody writes it is no copy under way, but half of a checkpoint, which a reader holds up.
+   *
+   * @throws FileInDoubtException when it is not itself any more
+   */
   public synchronized boolean isSound() {
-    try {
-      check();
-      return judged;
-    } catch (FileInDoubtException e) {
-      return false;
-    }
+    check();
+    return judged || System.nanoTime() - writtenNanos > UNWRITTEN.toNanos();
   }
 
   /** Why the file is in doubt; empty when it is not. */

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.adoption;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
@@ -18,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,7 +141,7 @@ class PinTest {
         assertThat(waits.tryAcquire(5, TimeUnit.SECONDS)).as("moving on does not help").isTrue();
       }
 
-      try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+      try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> true)) {
         while (!busy.isDone()) {
           keeper.round();
         }
@@ -155,7 +157,7 @@ class PinTest {
     pin.renew(known);
     run("VACUUM");
     FutureTask<Long> busy = waitingCheckpoint();
-    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> true)) {
       keeper.round();
       keeper.round();
     }
@@ -173,7 +175,7 @@ class PinTest {
     pin.renew(known);
     run(migration.split(";"));
     FutureTask<Long> busy = waitingCheckpoint();
-    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> true)) {
       for (int i = 1; i < PinKeeper.PATIENT_ROUNDS; i++) {
         keeper.round();
       }
@@ -185,20 +187,29 @@ class PinTest {
 
   /** Its checkpoints would write pages of the former file into what was copied there. */
   @Test
-  void keeper_leavesAFileAlone_thatIsInDoubt() throws Exception {
+  void keeper_leavesAFileAlone_thatSomebodyMayBeCopyingOver() throws Exception {
     Header known = Header.read(application);
     pin.renew(known);
     run("INSERT INTO t VALUES(3,'three')");
-    Semaphore asked = new Semaphore(0);
-    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known)) {
-      keeper.start(
-          () -> {
-            asked.release();
-            return false;
-          });
-      asked.acquire(2);
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> false)) {
+      keeper.round();
     }
     assertThat(namesThen()).isEqualTo("one,two");
+  }
+
+  @Test
+  void checkpoint_isNotKeptWaiting_byANodeThatHasGivenTheFileUp() throws Exception {
+    Header known = Header.read(application);
+    pin.renew(known);
+    FutureTask<Long> busy = waitingCheckpoint();
+    BooleanSupplier doubt =
+        () -> {
+          throw new FileInDoubtException("was set back");
+        };
+    try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, doubt)) {
+      keeper.round();
+    }
+    assertThat(busy.get()).as("gave up waiting").isZero();
   }
 
   private FutureTask<Long> waitingCheckpoint() throws Exception {

@@ -70,8 +70,9 @@ final class WatchedFile implements AutoCloseable {
             following,
             hooks(),
             BookkeepingMemory.load(application, options.clock()),
+            () -> true,
             options);
-    opened.keepPin(() -> true);
+    opened.begin();
     return opened;
   }
 

@@ -53,8 +53,8 @@ class InitialContentTest {
   }
 
   private static List<TableContent> take(Path file) {
-    try (InitialContent content = new InitialContent(file, TablePatterns.NONE)) {
-      return content.tables(table -> {});
+    try (InitialContent content = new InitialContent(file, TablePatterns.NONE, table -> {})) {
+      return content.tables();
     }
   }
 
@@ -89,12 +89,12 @@ class InitialContentTest {
   @Test
   void whatIsWrittenSinceTheHooks_isNoContentButAChange() throws SQLException {
     Path file = file("app.db", "CREATE TABLE t(id INTEGER PRIMARY KEY)", "INSERT INTO t VALUES(1)");
-    try (InitialContent content = new InitialContent(file, TablePatterns.NONE);
+    List<String> read = new ArrayList<>();
+    try (InitialContent content = new InitialContent(file, TablePatterns.NONE, read::add);
         SqliteReplicaStore store =
             SqliteReplicaStore.open(file, StoreOptions.defaults("n1"), content::begin)) {
       run(file, "INSERT INTO t VALUES(2)", "CREATE TABLE u(id INTEGER PRIMARY KEY)");
-      List<String> read = new ArrayList<>();
-      List<TableContent> tables = content.tables(read::add);
+      List<TableContent> tables = content.tables();
       assertThat(tables)
           .extracting(TableContent::table, TableContent::rows)
           .containsExactly(tuple("t", 1L));

@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.WalTrim;
+import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -13,11 +18,15 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The application's locks and Marmot's: who waits for whom, and what becomes of the WAL. */
 class ApplicationLocksTest {
@@ -126,6 +135,37 @@ class ApplicationLocksTest {
       try (ApplyTransaction transaction = a.store.begin()) {
         RowImage last = a.capture().orElseThrow().rows().get(ROWS - 1);
         assertThat(transaction.row(last).pending()).as("all of it was read").hasValue(ROWS);
+      }
+    }
+  }
+
+  /** Each waited for the other: the store has readers open while it needs the write lock. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void checkpointsOfTheApplication_whileTheStoreOpens_neverGiveUp(boolean firstStart)
+      throws Exception {
+    StoreOptions options =
+        StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ofMillis(500)));
+    for (int start = 0; start < 6; start++) {
+      Path file = directory.resolve(firstStart ? start + ".db" : "app.db");
+      try (Connection application = DriverManager.getConnection("jdbc:sqlite:" + file);
+          InitialContent content = new InitialContent(file, TablePatterns.NONE, table -> {})) {
+        Statements.execute(application, "PRAGMA journal_mode=WAL");
+        Statements.execute(application, "PRAGMA synchronous=OFF");
+        Statements.execute(application, "PRAGMA busy_timeout=10000");
+        Statements.execute(application, "CREATE TABLE IF NOT EXISTS t(id INTEGER PRIMARY KEY, v)");
+        CompletableFuture<SqliteReplicaStore> opened =
+            CompletableFuture.supplyAsync(
+                () -> SqliteReplicaStore.open(file, options, content::begin));
+        while (!opened.isDone()) {
+          Statements.execute(application, "INSERT INTO t(v) VALUES(1)");
+          LockSupport.parkNanos(500_000); // lets the store have the lock, and begin to read
+          long begin = System.nanoTime();
+          Statements.execute(application, "PRAGMA wal_checkpoint(TRUNCATE)");
+          assertThat(Duration.ofNanos(System.nanoTime() - begin))
+              .isLessThan(Duration.ofSeconds(10));
+        }
+        opened.get().close();
       }
     }
   }

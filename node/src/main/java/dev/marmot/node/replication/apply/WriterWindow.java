@@ -62,7 +62,8 @@ public final class WriterWindow {
     WriterEntry writer = lastWriter(image.keyHash());
     return writer == null
         ? changes.base() + 1 < start || over
-        : !isOf(writer, changes) && (writer.position() > changes.base() || over);
+        : !isOf(writer, changes.origin(), changes.file())
+            && (writer.position() > changes.base() || over);
   }
 
   /**
@@ -70,12 +71,15 @@ public final class WriterWindow {
    */
   boolean hasUnseen(ChangeSet changes) {
     WriterEntry last = entries.peekLast();
-    long other = last == null || isOf(last, changes) ? beforeLastWriter : last.position();
+    long other =
+        last == null || isOf(last, changes.origin(), changes.file())
+            ? beforeLastWriter
+            : last.position();
     return changes.base() + 1 < start || other > changes.base();
   }
 
-  private static boolean isOf(WriterEntry entry, ChangeSet changes) {
-    return entry.origin() == changes.origin() && entry.file() == changes.file();
+  private static boolean isOf(WriterEntry entry, int origin, long file) {
+    return entry.origin() == origin && entry.file() == file;
   }
 
   /** Whether all that is behind a position is still remembered when so many keys are added. */
@@ -115,7 +119,7 @@ public final class WriterWindow {
 
   private void insert(WriterEntry entry) {
     WriterEntry last = entries.peekLast();
-    if (last != null && (last.origin() != entry.origin() || last.file() != entry.file())) {
+    if (last != null && !isOf(last, entry.origin(), entry.file())) {
       beforeLastWriter = last.position();
     }
     entries.addLast(entry);
