@@ -19,6 +19,7 @@
   <properties>
     <axe.version>4.6.3</axe.version>
     <archunit.version>1.5.0</archunit.version>
+    <asm.version>9.9.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <bcrypt.version>0.10.2</bcrypt.version>

@@ -255,6 +255,39 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <dependencies>
+          <dependency>
+            <groupId>org.ow2.asm</groupId>
+            <artifactId>asm</artifactId>
+            <version>${asm.version}</version>
+          </dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <id>newer-bytecode</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <target>
+                <java failonerror="true" fork="true" sourcefile="${project.basedir}/src/build/NewerBytecode.java">
+                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                  <classpath>
+                    <path refid="maven.plugin.classpath"/>
+                    <pathelement location="${info.picocli:picocli:jar}"/>
+                  </classpath>
+                  <arg value="${info.picocli:picocli:jar}"/>
+                  <arg value="${project.build.outputDirectory}"/>
+                </java>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- Else a second build shades the shaded jar, with the libraries of the first one in it. -->
@@ -310,6 +343,13 @@
                     <exclude>org/apache/ratis/proto/grpc/**</exclude>
                     <exclude>org/apache/ratis/proto/netty/**</exclude>
                     <exclude>org/apache/ratis/test/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- The build has made newer ones of its classes. -->
+                  <artifact>info.picocli:picocli</artifact>
+                  <excludes>
+                    <exclude>picocli/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -425,6 +465,9 @@
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>**/package-info.class</exclude>
+                    <!-- Annotations that only compilers read. -->
+                    <exclude>android/annotation/**</exclude>
+                    <exclude>javax/annotation/**</exclude>
                     <exclude>META-INF/resources/webjars/**</exclude>
                     <exclude>META-INF/versions/**/module-info.class</exclude>
                     <exclude>module-info.class</exclude>

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import java.util.List;
 import dev.marmot.node.Node;
 import dev.marmot.node.start.Version;
 import java.io.PrintWriter;
@@ -108,6 +109,8 @@ public final class Main implements Runnable {
     Map<String, Supplier<Object>> commands = commands(environment);
     if (args.length > 0 && commands.containsKey(args[0]) && !ABOUT_ALL.contains(args[0])) {
       commands.keySet().retainAll(Set.of(args[0])); // to describe all takes a fifth of a second
+    } else if (List.of(args).equals(List.of("--version"))) {
+      commands.clear();
     }
     commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
     line.setOut(environment.out());

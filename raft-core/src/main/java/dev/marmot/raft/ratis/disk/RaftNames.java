@@ -5,11 +5,11 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -18,7 +18,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names of logs and nodes in the words of Ratis. Immutable.
+ * Names of logs and nodes in the words of Ratis. Thread-safe.
  *
  * <p>A founder of the cluster is called like its node, {@code n3}. A node that joins is called
  * {@code n3-} and something random: when it lost its directory and comes back, it is somebody else
@@ -30,29 +30,39 @@ public final class RaftNames {
   private static final Pattern PEER = Pattern.compile("n(\\d+)(-.*)?");
   private static final Pattern ADDRESS = Pattern.compile("\\[?(.*?)]?:(\\d+)");
 
-  private final List<RaftGroupId> byNumber = new ArrayList<>();
-  private final Map<RaftGroupId, LogId> byGroup = new HashMap<>();
+  private final String cluster;
+
+  // Made when they are asked for: all of them would take a thirtieth of a start.
+  private final Map<LogId, RaftGroupId> byLog = new ConcurrentHashMap<>();
+  private final Map<RaftGroupId, LogId> byGroup = new ConcurrentHashMap<>();
 
   public RaftNames(String cluster) {
-    for (int number = 0; number <= MAX_SHARDS; number++) {
-      // Two clusters never share a group id, so their nodes cannot talk Raft by accident.
-      String name = "marmot/" + cluster + "/" + number;
-      RaftGroupId group =
-          RaftGroupId.valueOf(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
-      byNumber.add(group);
-      byGroup.put(group, new LogId(number));
-    }
+    this.cluster = cluster;
   }
 
   public RaftGroupId groupId(LogId log) {
-    if (log.number() >= byNumber.size()) {
+    if (log.number() > MAX_SHARDS) {
       throw new IllegalArgumentException(
           "cannot find " + log + ": a cluster has at most " + MAX_SHARDS + " shards");
     }
-    return byNumber.get(log.number());
+    RaftGroupId known = byLog.get(log);
+    return known != null ? known : name(log);
+  }
+
+  private RaftGroupId name(LogId log) {
+    // Two clusters never share a group id, so their nodes cannot talk Raft by accident.
+    String name = "marmot/" + cluster + "/" + log.number();
+    RaftGroupId group =
+        RaftGroupId.valueOf(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
+    byGroup.put(group, log);
+    byLog.put(log, group);
+    return group;
   }
 
   public Optional<LogId> log(RaftGroupId group) {
+    for (int number = 0; number <= MAX_SHARDS && !byGroup.containsKey(group); number++) {
+      var unused = groupId(new LogId(number));
+    }
     return Optional.ofNullable(byGroup.get(group));
   }
 

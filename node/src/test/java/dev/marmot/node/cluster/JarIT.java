@@ -1,0 +1,39 @@
+package dev.marmot.node.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Test;
+
+/** The program as it is shipped. */
+class JarIT {
+  private static final Path JAR = Path.of("target", "marmot.jar");
+  private static final int JAVA_6 = 50;
+
+  @Test
+  void jar_isSmall() throws IOException {
+    assertThat(Files.size(JAR)).isLessThanOrEqualTo(30_000_000);
+  }
+
+  /** Older ones cost each start time, and Java 25 its AOT cache: see NewerBytecode. */
+  @Test
+  void classes_areNewEnoughToBeArchived() throws IOException {
+    List<String> old = new ArrayList<>();
+    try (ZipFile jar = new ZipFile(JAR.toFile())) {
+      for (ZipEntry entry : Collections.list(jar.entries())) {
+        if (entry.getName().endsWith(".class")
+            && jar.getInputStream(entry).readNBytes(8)[7] < JAVA_6) {
+          old.add(entry.getName());
+        }
+      }
+    }
+    assertThat(old).isEmpty();
+  }
+}
