@@ -210,8 +210,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- The simulation runs long enough for the second compiler. -->
-          <argLine>-XX:+UseSerialGC</argLine>
+          <!-- The simulation runs long enough for the second compiler, which is done sooner when it inlines little. -->
+          <argLine>-XX:+UseSerialGC -XX:MaxInlineLevel=4 -XX:FreqInlineSize=80 -XX:InlineSmallCode=800 -Xms256m</argLine>
           <systemPropertyVariables>
             <!-- The simulation fails nodes on purpose, thousands of times. -->
             <marmot.log.level>ERROR</marmot.log.level>

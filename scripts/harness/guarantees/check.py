@@ -23,6 +23,7 @@ from .options import parse, parser
 from .site import Site
 
 MOST_PRINTED = 40
+SEARCH_SECONDS = 150  # after them no further run looks for a planted bug
 GROUPS = ("processes", "operations", "losses", "network", "full", "clocks")
 NO_PROOF = ("not exercised", "slow", "error", "unbounded")  # of a planted bug
 
@@ -247,6 +248,8 @@ def torture(chosen, home, planted=None):
         run = Run(chosen, home, site)
         for node in site.nodes if planted else ():
             node.variables["JDK_JAVA_OPTIONS"] = f"-Dmarmot.planted.bug={planted}"
+            # Entries that are applied one by one meet more of the rules than those that gather.
+            node.options.append("--apply-wait-millis=0")
         for step in (run.play, run.judge, *([] if chosen.short else [run.follow_feed])):
             try:
                 step()
@@ -260,8 +263,8 @@ def torture(chosen, home, planted=None):
 def plant(chosen, home, rule):
     """An error unless one of a few runs without this rule goes to its end, and finds something wrong with the rows."""
     begin = time.monotonic()
-    for attempt in range(4):
-        kinds = Counter(anomaly.kind for anomaly in torture(chosen, f"{home}/{rule}-{attempt}", rule).anomalies)
+    while time.monotonic() - begin < SEARCH_SECONDS:
+        kinds = Counter(anomaly.kind for anomaly in torture(chosen, f"{home}/{rule}-{chosen.seed}", rule).anomalies)
         if kinds.keys() - NO_PROOF and not kinds.keys() & {"stuck", "failed"}:
             print(f"without {rule}: found after {time.monotonic() - begin:.0f} s: {dict(kinds)}", flush=True)
             return

@@ -1,12 +1,12 @@
 package dev.marmot.node.cli;
 
-import java.util.List;
 import dev.marmot.node.Node;
 import dev.marmot.node.start.Version;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
 import java.security.Security;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * dead, and a majority that is lost for good. One cluster for one long story, since starts are
  * slow.
  */
-class LossesIT {
+class LossesCampaign {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   /** Commits until it is ended. */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Nodes that lag, come, or have lost something. One cluster for one long story, since starts are
  * slow; the story is told in steps.
  */
-class RecoveryIT {
+class RecoveryCampaign {
   private static final String SCHEMA =
       """
       CREATE TABLE t(id INTEGER PRIMARY KEY, node INTEGER, v TEXT);
