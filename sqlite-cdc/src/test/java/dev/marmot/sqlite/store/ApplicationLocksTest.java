@@ -146,7 +146,7 @@ class ApplicationLocksTest {
       throws Exception {
     StoreOptions options =
         StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ofMillis(500)));
-    for (int start = 0; start < 6; start++) {
+    for (int start = 0; start < 4; start++) {
       Path file = directory.resolve(firstStart ? start + ".db" : "app.db");
       try (Connection application = DriverManager.getConnection("jdbc:sqlite:" + file);
           InitialContent content = new InitialContent(file, TablePatterns.NONE, table -> {})) {

@@ -2,14 +2,23 @@ package dev.marmot.sqlite.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.ImmutableFile;
 import dev.marmot.sqlite.db.Statements;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.sql.Connection;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +50,27 @@ class FileWatchTest {
       assertThat(Content.read(path).schema())
           .isEqualTo(Statements.number(application, "PRAGMA schema_version"));
       Statements.execute(reader, "COMMIT");
+    }
+  }
+
+  /** Else the pin would stay, and with it the checkpoint that waits for it to do the other half. */
+  @Test
+  void file_thatIsUnclear_mayBeCheckpointed_onceNobodyWritesIt() throws Exception {
+    Path path = Files.createFile(directory.resolve("app.db"));
+    try (Connection application = new DatabaseFile(path, Duration.ofSeconds(5)).connect();
+        FileChannel pages = FileChannel.open(path, StandardOpenOption.WRITE)) {
+      Statements.execute(application, "PRAGMA journal_mode=WAL");
+      Bookkeeping.create(application, new Random(1));
+      BookkeepingMemory known = BookkeepingMemory.load(application, InstantSource.system());
+      try (FileWatch watch = FileWatch.open(path, known)) {
+        assertThat(watch.isSound()).isTrue();
+
+        pages.write(ByteBuffer.allocate(8), 100); // the head of the schema's page
+        Files.setLastModifiedTime(path, FileTime.fromMillis(0)); // two writes may have one time
+
+        assertThat(watch.isSound()).isFalse();
+        await().until(watch::isSound);
+      }
     }
   }
 }
