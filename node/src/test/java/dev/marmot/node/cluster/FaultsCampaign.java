@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lost quorums, restarts, a full disk: nothing lost, nothing doubled. */
-class FaultsIT {
+class FaultsCampaign {
   private static final String SCHEMA =
       """
       CREATE TABLE acked(id INTEGER PRIMARY KEY, node INTEGER, n INTEGER, pad TEXT);
