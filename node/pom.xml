@@ -255,39 +255,6 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <dependencies>
-          <dependency>
-            <groupId>org.ow2.asm</groupId>
-            <artifactId>asm</artifactId>
-            <version>${asm.version}</version>
-          </dependency>
-        </dependencies>
-        <executions>
-          <execution>
-            <id>newer-bytecode</id>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <target>
-                <java failonerror="true" fork="true" sourcefile="${project.basedir}/src/build/NewerBytecode.java">
-                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
-                  <classpath>
-                    <path refid="maven.plugin.classpath"/>
-                    <pathelement location="${info.picocli:picocli:jar}"/>
-                  </classpath>
-                  <arg value="${info.picocli:picocli:jar}"/>
-                  <arg value="${project.build.outputDirectory}"/>
-                </java>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <!-- Else a second build shades the shaded jar, with the libraries of the first one in it. -->
@@ -489,6 +456,40 @@
                   </manifestEntries>
                 </transformer>
               </transformers>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Behind the shading: the packages take its jar with this plugin, in the same phase. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <dependencies>
+          <dependency>
+            <groupId>org.ow2.asm</groupId>
+            <artifactId>asm</artifactId>
+            <version>${asm.version}</version>
+          </dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <id>newer-bytecode</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <target>
+                <java failonerror="true" fork="true" sourcefile="${project.basedir}/src/build/NewerBytecode.java">
+                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                  <classpath>
+                    <path refid="maven.plugin.classpath"/>
+                    <pathelement location="${info.picocli:picocli:jar}"/>
+                  </classpath>
+                  <arg value="${info.picocli:picocli:jar}"/>
+                  <arg value="${project.build.outputDirectory}"/>
+                </java>
+              </target>
             </configuration>
           </execution>
         </executions>
