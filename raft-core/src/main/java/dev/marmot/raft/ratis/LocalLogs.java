@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -43,6 +45,11 @@ final class LocalLogs {
   private static final long LIVE_MILLIS = 1500;
 
   private static final long TRANSFER_MILLIS = 3000;
+
+  /** With the transfer itself, this is less than another node waits for the answer. */
+  private static final long READY_MILLIS = 1900;
+
+  private static final Executor SOON = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
 
   private final NodeId self;
   private final RaftNames groups;
@@ -219,6 +226,25 @@ final class LocalLogs {
    * Completes with an error message, or null.
    */
   CompletableFuture<@Nullable String> transfer(LogId log, @Nullable NodeId to) {
+    return transfer(log, to, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(READY_MILLIS));
+  }
+
+  /** Others know a new leader before its first entry is committed; till then it refuses all. */
+  private CompletableFuture<@Nullable String> transfer(
+      LogId log, @Nullable NodeId to, long deadlineNanos) {
+    boolean unready =
+        copies
+            .division(log)
+            .filter(it -> it.getInfo().isLeader() && !it.getInfo().isLeaderReady())
+            .isPresent();
+    if (!unready || System.nanoTime() - deadlineNanos > 0) {
+      return transferNow(log, to);
+    }
+    return CompletableFuture.runAsync(() -> {}, SOON)
+        .thenCompose(later -> transfer(log, to, deadlineNanos));
+  }
+
+  private CompletableFuture<@Nullable String> transferNow(LogId log, @Nullable NodeId to) {
     RaftPeerId peer = to == null ? null : members.peer(log, to).orElse(null);
     if (to != null && peer == null) {
       return CompletableFuture.completedFuture(to + " is not a member of " + log);

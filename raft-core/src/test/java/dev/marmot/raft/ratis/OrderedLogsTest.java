@@ -118,6 +118,18 @@ final class OrderedLogsTest {
         .hasMessageContaining("cannot move the leader of shard 1 to n9: n9 is not a member");
   }
 
+  /** A move is over when the new leader is known, which is before it takes requests. */
+  @Test
+  void transferLeadership_rightAfterAnother_waitsForTheNewLeader() {
+    int leader = cluster.leader(SHARD);
+    for (int move = 0; move < 12; move++) {
+      int to = leader % 3 + 1;
+      cluster.node(leader).transferLeadership(SHARD, new NodeId(to)).toCompletableFuture().join();
+      leader = to;
+    }
+    assertThat(cluster.leader(SHARD)).isEqualTo(leader);
+  }
+
   @Test
   void mayNotLead_oneLog_givesItUpAndIsNotElected_leadsOthers_untilGiven() {
     int id = cluster.leader(SHARD);

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.content;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -13,8 +14,11 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a file holds at the moment from which on its writes are changes. */
 class InitialContentTest {
   private static final CaptureLimits ALL = new CaptureLimits(1_000_000, 1 << 30);
+  private static final String UNLOGGED =
+      "SELECT (SELECT count(*) FROM t) - (SELECT count(*) FROM __marmot_change_log)";
 
   @TempDir private Path directory;
 
@@ -121,20 +127,19 @@ class InitialContentTest {
     Path file = file("app.db", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
     try (SqliteReplicaStore store = open(file)) {
       AtomicBoolean stop = new AtomicBoolean();
-      Thread writer = new Thread(() -> write(file, stop));
-      writer.start();
-      for (int round = 0; round < 20; round++) {
-        long rows = take(file).get(0).rows();
-        assertThat(rows + store.newestSeq())
-            .as("content and changes so far")
-            .isLessThanOrEqualTo(number(file, "SELECT count(*) FROM t"));
-        if (round == 19) {
-          stop.set(true);
-          writer.join();
-          assertThat(rows).isPositive();
-          assertThat(rows + number(file, "SELECT count(*) FROM __marmot_change_log"))
-              .isEqualTo(number(file, "SELECT count(*) FROM t"));
+      Future<?> writer = CompletableFuture.runAsync(() -> write(file, stop));
+      try {
+        long rows = 0;
+        for (int round = 0; round < 20; round++) {
+          // SQLite's lock is not fair: without this, the writer may not get it in any round.
+          await().pollInterval(Duration.ofMillis(1)).until(() -> store.newestSeq() > 0);
+          long before = rows;
+          rows = take(file).get(0).rows();
+          assertThat(rows).isGreaterThan(before).isEqualTo(number(file, UNLOGGED));
         }
+      } finally {
+        stop.set(true);
+        writer.get();
       }
     }
   }
