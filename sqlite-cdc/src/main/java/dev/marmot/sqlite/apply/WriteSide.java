@@ -227,7 +227,7 @@ public final class WriteSide implements AutoCloseable {
       } else {
         readAhead(applied);
       }
-      Waiting.lock(beginImmediate::update, "begin the apply transaction");
+      Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
       if (tracker.current() && (later || locks >= MOST_LOCKS || !isLong(applied))) {

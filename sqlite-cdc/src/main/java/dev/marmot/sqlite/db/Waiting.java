@@ -26,7 +26,7 @@ public final class Waiting {
 
   /** Begins a write transaction. */
   public static void lock(Connection connection, String what) throws SQLException {
-    lock(
+    untilUnlocked(
         () -> {
           Statements.execute(connection, "BEGIN IMMEDIATE");
           return true;
@@ -34,11 +34,11 @@ public final class Waiting {
         what);
   }
 
-  /** The same with a statement that is prepared already. */
-  public static void lock(Action<?> begin, String what) throws SQLException {
+  /** Runs a statement that needs the write lock, again and again while the application has it. */
+  public static void untilUnlocked(Action<?> statement, String what) throws SQLException {
     while (true) {
       try {
-        var unused = begin.run();
+        var unused = statement.run();
         return;
       } catch (SQLException e) {
         orThrow(e, what);

@@ -116,7 +116,7 @@ final class StatusSide implements AutoCloseable {
         in -> {
           try (Query query =
               new Query(in, "INSERT OR REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
-            Waiting.lock(() -> query.bind(1, key).bind(2, value).update(), "save " + key);
+            Waiting.untilUnlocked(() -> query.bind(1, key).bind(2, value).update(), "save " + key);
           }
         });
   }

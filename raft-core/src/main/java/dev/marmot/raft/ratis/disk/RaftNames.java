@@ -45,8 +45,7 @@ public final class RaftNames {
       throw new IllegalArgumentException(
           "cannot find " + log + ": a cluster has at most " + MAX_SHARDS + " shards");
     }
-    RaftGroupId known = byLog.get(log);
-    return known != null ? known : name(log);
+    return byLog.computeIfAbsent(log, this::name);
   }
 
   private RaftGroupId name(LogId log) {
@@ -55,15 +54,18 @@ public final class RaftNames {
     RaftGroupId group =
         RaftGroupId.valueOf(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
     byGroup.put(group, log);
-    byLog.put(log, group);
     return group;
   }
 
   public Optional<LogId> log(RaftGroupId group) {
-    for (int number = 0; number <= MAX_SHARDS && !byGroup.containsKey(group); number++) {
+    for (int number = 0; lacks(group); number++) {
       var unused = groupId(new LogId(number));
     }
     return Optional.ofNullable(byGroup.get(group));
+  }
+
+  private boolean lacks(RaftGroupId group) {
+    return byGroup.size() <= MAX_SHARDS && !byGroup.containsKey(group);
   }
 
   /** The order log and the shards up to this one. */
