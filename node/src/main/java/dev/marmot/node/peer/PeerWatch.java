@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Failures;
+import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.NodeId;
@@ -33,6 +34,9 @@ public final class PeerWatch implements AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+  /** When nothing was ordered in so many rounds, those who are well are asked in one of so many. */
+  private static final int STILL_ROUNDS = 3;
+
   /** A restart takes less. */
   private static final Duration AWAY = Duration.ofSeconds(30);
 
@@ -50,6 +54,10 @@ public final class PeerWatch implements AutoCloseable {
   private final Map<NodeId, Heard> said = new ConcurrentHashMap<>();
   private final Map<NodeId, String> strangers = new ConcurrentHashMap<>();
   private final PeerRounds rounds;
+
+  // Confined to the thread of the rounds.
+  private long ordered;
+  private long still;
 
   /** What a node learns about its place among the others. */
   public interface Events {
@@ -73,7 +81,19 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Begins to ask, and to tell what is learnt. */
   public void start(Events events) {
-    rounds.start(raft, others -> others.forEach(member -> ask(member, events)));
+    rounds.start(raft, others -> round(others, events));
+  }
+
+  private void round(List<Member> others, Events events) {
+    long before = ordered;
+    ordered = raft.committed(LogId.ORDER);
+    still = ordered == before ? still + 1 : 0;
+    boolean all = still <= STILL_ROUNDS || still % STILL_ROUNDS == 0;
+    for (Member member : others) {
+      if (all || !peers.getOrDefault(member.id(), Peer.UNKNOWN).isWell()) {
+        ask(member, events);
+      }
+    }
   }
 
   private void ask(Member member, Events events) {
@@ -256,6 +276,14 @@ public final class PeerWatch implements AutoCloseable {
     /** For how long it has not answered; 0 when it never did. */
     public long silentMillis() {
       return heardNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
+    }
+
+    /** Whether it replicated when it last answered, and had nothing to send or to complain of. */
+    boolean isWell() {
+      return reachable
+          && summary
+              .filter(it -> it.getProblem().isEmpty() && it.getPendingChanges() == 0)
+              .isPresent();
     }
 
     Peer silent(String why) {

@@ -50,7 +50,7 @@ final class Leadership {
   private static final Duration SETTLE = Duration.ofSeconds(2);
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(20);
   private static final Duration TICK = Duration.ofMillis(250);
-  private static final Duration FOLLOWER_TICK = Duration.ofSeconds(1);
+  private static final Duration CALM_TICK = Duration.ofSeconds(1);
 
   /** In ticks: how often members are asked whether they may lead. */
   private static final int ASK_EVERY = 4;
@@ -94,7 +94,7 @@ final class Leadership {
 
   void start() {
     JobThread.repeat(
-        timer, "balancing leaders", TICK, () -> leading ? TICK : FOLLOWER_TICK, this::tick);
+        timer, "balancing leaders", TICK, () -> leading && !settled ? TICK : CALM_TICK, this::tick);
   }
 
   Map<String, PeerHandler> handlers() {
@@ -204,6 +204,7 @@ final class Leadership {
     return CompletableFuture.supplyAsync(
         () -> {
           balancer.request(System.nanoTime());
+          settled = false;
           return EMPTY;
         },
         timer);
@@ -269,17 +270,25 @@ final class Leadership {
     if (!leading) {
       balancer.notLeading();
       able.clear();
-    } else if (ticks++ % ASK_EVERY == 0) {
+    } else {
+      balance();
+    }
+    settled = !moving && balancer.atRest();
+  }
+
+  private void balance() {
+    if (settled || ticks++ % ASK_EVERY == 0) {
       members.voters(LogId.ORDER).forEach(this::askWhetherAble);
-    } else if (!moving && able.keySet().containsAll(liveVoters())) {
-      List<Move> moves = balancer.decide(System.nanoTime(), view());
+    }
+    Set<NodeId> live = liveVoters();
+    if (!moving && able.keySet().containsAll(live)) {
+      List<Move> moves = balancer.decide(System.nanoTime(), view(live));
       if (!moves.isEmpty()) {
         log.atInfo().addKeyValue("moves", moves.size()).log("spreading leaders");
         moving = true;
         next(moves.iterator());
       }
     }
-    settled = !moving && balancer.atRest();
   }
 
   private void askWhetherAble(NodeId node) {
@@ -297,13 +306,12 @@ final class Leadership {
     return live;
   }
 
-  private LeaderBalancer.View view() {
+  private LeaderBalancer.View view(Set<NodeId> live) {
     Map<LogId, NodeId> leaders = new HashMap<>();
     List<LogId> logIds = copies.logs();
     for (LogId shard : logIds) {
       logs.leader(shard).ifPresent(leader -> leaders.put(shard, leader));
     }
-    Set<NodeId> live = liveVoters();
     // A pin ends with the node that it is on.
     pins.values().removeIf(node -> !live.contains(node));
     live.removeIf(node -> !able.getOrDefault(node, false));

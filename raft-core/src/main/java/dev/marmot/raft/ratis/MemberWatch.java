@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 final class MemberWatch {
   private static final Logger logger = LoggerFactory.getLogger(MemberWatch.class);
   private static final Duration EVERY = Duration.ofMillis(250);
+  private static final Duration AS_MEMBER = Duration.ofMillis(500);
 
   private final NodeId self;
   private final StateFile state;
@@ -43,7 +44,12 @@ final class MemberWatch {
   }
 
   void start() {
-    JobThread.repeat(worker, "watching the members", EVERY, EVERY, this::round);
+    JobThread.repeat(
+        worker,
+        "watching the members",
+        EVERY,
+        () -> state.state().getMember() ? AS_MEMBER : EVERY,
+        this::round);
   }
 
   private void round() {

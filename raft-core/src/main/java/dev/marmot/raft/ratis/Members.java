@@ -1,5 +1,6 @@
 package dev.marmot.raft.ratis;
 
+import dev.marmot.proto.v1.PresentAddresses;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -20,12 +21,13 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 
 /** Who takes part in which log, as this node's copies know it. Thread-safe. */
 final class Members {
   private final Map<RaftPeerId, Member> given = new LinkedHashMap<>();
   private final Map<LogId, Roles> roles = new ConcurrentHashMap<>();
-  private volatile List<Member> latest;
+  private volatile Everybody latest;
   private final RaftPeerId self;
   private final LogCopies copies;
   private final AddressBook book;
@@ -35,7 +37,7 @@ final class Members {
    */
   Members(List<Member> first, RaftPeerId self, LogCopies copies, AddressBook book) {
     this.book = book;
-    this.latest = first;
+    this.latest = new Everybody(null, book.all(), first);
     this.self = self;
     this.copies = copies;
     for (Member member : first) {
@@ -43,8 +45,19 @@ final class Members {
     }
   }
 
+  /** The members with what they were made of, which is compared by identity. */
+  private record Everybody(
+      @Nullable RaftConfiguration of, PresentAddresses at, List<Member> members) {}
+
   /** In order of their ids. */
+  @SuppressWarnings("ReferenceEquality") // both are replaced when they change
   List<Member> all() {
+    RaftConfiguration now = configuration(LogId.ORDER).orElse(null);
+    PresentAddresses addresses = book.all();
+    Everybody known = latest;
+    if (known.of() == now && known.at() == addresses) {
+      return known.members();
+    }
     List<Member> members = new ArrayList<>();
     for (RaftPeer peer : peers(LogId.ORDER)) {
       Member today = given.get(peer.getId());
@@ -54,11 +67,15 @@ final class Members {
           .ifPresent(members::add);
     }
     if (members.isEmpty()) { // the log is not open
-      return latest;
+      return known.members();
     }
     members.sort(Comparator.comparing(Member::id));
-    latest = List.copyOf(members);
+    latest = new Everybody(now, addresses, List.copyOf(members));
     return members;
+  }
+
+  private Optional<RaftConfiguration> configuration(LogId log) {
+    return copies.division(log).map(RaftServer.Division::getRaftConf);
   }
 
   /** Voters and listeners. */
@@ -71,9 +88,7 @@ final class Members {
   }
 
   private List<RaftPeer> peers(LogId log, RaftPeerRole role) {
-    return copies
-        .division(log)
-        .map(RaftServer.Division::getRaftConf)
+    return configuration(log)
         .map(members -> List.copyOf(members.getAllPeers(role)))
         .orElse(List.of());
   }
@@ -90,7 +105,7 @@ final class Members {
   private record Roles(RaftConfiguration of, Set<NodeId> voters, Set<NodeId> listeners) {}
 
   private Optional<Roles> roles(LogId log) {
-    RaftConfiguration now = copies.division(log).map(RaftServer.Division::getRaftConf).orElse(null);
+    RaftConfiguration now = configuration(log).orElse(null);
     if (now == null) {
       return Optional.empty();
     }
@@ -128,18 +143,14 @@ final class Members {
 
   /** Whether the members on disk are others, also when that is not committed yet. */
   boolean excludes(LogId log) {
-    return copies
-        .division(log)
-        .map(RaftServer.Division::getRaftConf)
+    return configuration(log)
         .filter(members -> !members.getAllPeers().isEmpty() && !contains(members))
         .isPresent();
   }
 
   /** The members of a log, once the entry that says so is committed. */
   Optional<RaftConfiguration> settled(LogId log) {
-    return copies
-        .division(log)
-        .map(RaftServer.Division::getRaftConf)
+    return configuration(log)
         .filter(members -> members.getLogEntryIndex() <= copies.copy(log).committed());
   }
 

@@ -29,7 +29,8 @@ import org.slf4j.event.Level;
  * the time, and if not sleeps for another one. So it notices a silent leader after one to two
  * time-outs, by chance, and shorter time-outs would cost leaders that are only slow for a moment.
  * Here the followers look in time, and stand one after the other, so that they do not take votes
- * from each other. Ratis' own timers go on below this.
+ * from each other. Ratis' own timers go on below this, except in logs that have rested: each of
+ * them is a thread.
  *
  * <p>When a process ends, its system closes its connections. Then the followers do not wait. Where
  * only one of them has lost its connection, the others refuse it, and the leader stays.
@@ -83,14 +84,15 @@ final class SilentLeaders {
      *
      * @param silent since the last message of a leader, in milliseconds
      * @param known whether a leader is known, so that this would be the first attempt
+     * @param timed whether Ratis' own timer runs, to which it is left in the end
      * @param turn how many others are to stand before this node
      */
-    static OptionalLong quiet(long silent, boolean known, int turn) {
+    static OptionalLong quiet(long silent, boolean known, boolean timed, int turn) {
       long first = FIRST + APART * turn;
-      if (silent < first || silent > LAST) {
+      if (silent < first || (silent > LAST && timed)) {
         return OptionalLong.empty();
       }
-      return OptionalLong.of(known ? first : AGAIN + APART * turn);
+      return OptionalLong.of(known && silent <= LAST ? first : AGAIN + APART * turn);
     }
 
     /**
@@ -184,17 +186,18 @@ final class SilentLeaders {
   }
 
   private void look(LogCopy copy, LogCopy.Told told, long silent, long now) {
-    if (Patience.quiet(silent, true, 0).isEmpty()) {
+    if (silent < Patience.FIRST) {
       return; // almost always
     }
     RaftServer.Division division = copies.division(copy.log()).orElse(null);
-    if (division == null) {
+    if (division == null || !division.getInfo().isFollower()) {
       return;
     }
     List<NodeId> voters = List.copyOf(members.voters(copy.log()));
     int turn = Patience.turn(copy.log(), voters, told.leader(), copies.self());
     boolean known = division.getInfo().getLeaderId() != null;
-    OptionalLong quiet = Patience.quiet(silent, known, turn);
+    OptionalLong quiet =
+        Patience.quiet(silent, known, !FollowerElection.hasNoTimer(division), turn);
     if (quiet.isPresent()
         && millis(now - awakeSince) >= quiet.getAsLong()
         && FollowerElection.stand(division, quiet.getAsLong())) {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class AwaitForSignal {
   private static final String HANDS_OVER = "StateMachineUpdater";
-  private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String name;
   private final long leastNanos;

@@ -42,6 +42,8 @@ final class HeartbeatsTest {
           .atMost(TestCluster.PATIENCE)
           .during(REST)
           .until(() -> sent.getAndSet(messages(leading)) == sent.get());
+      assertThat(FollowerElection.hasNoTimer(division(cluster, cluster.follower(LOG)))).isTrue();
+
       assertThat(cluster.propose(leader, LOG, "after").term()).isEqualTo(term);
 
       followerThatKnowsOtherwise_hearsNothing(cluster, term);

@@ -43,11 +43,19 @@ class SilentLeadersTest {
 
   @Test
   void quiet_isLongerThanALeaderEverIs_shortAfterARefusal_andLeftToRatisInTheEnd() {
-    assertThat(Patience.quiet(1_399, true, 0)).isEmpty();
-    assertThat(Patience.quiet(1_400, true, 0)).hasValue(1_400);
-    assertThat(Patience.quiet(1_400, true, 1)).isEmpty();
-    assertThat(Patience.quiet(1_650, true, 1)).hasValue(1_650);
-    assertThat(Patience.quiet(1_650, false, 0)).hasValue(200);
-    assertThat(Patience.quiet(4_001, true, 0)).isEmpty();
+    assertThat(Patience.quiet(1_399, true, true, 0)).isEmpty();
+    assertThat(Patience.quiet(1_400, true, true, 0)).hasValue(1_400);
+    assertThat(Patience.quiet(1_400, true, true, 1)).isEmpty();
+    assertThat(Patience.quiet(1_650, true, true, 1)).hasValue(1_650);
+    assertThat(Patience.quiet(1_650, false, true, 0)).hasValue(200);
+    assertThat(Patience.quiet(4_001, true, true, 0)).isEmpty();
+  }
+
+  @Test
+  void quiet_withoutATimerOfRatis_neverGivesUp() {
+    assertThat(Patience.quiet(1_399, true, false, 0)).isEmpty();
+    assertThat(Patience.quiet(1_400, true, false, 0)).hasValue(1_400);
+    assertThat(Patience.quiet(4_001, true, false, 0)).hasValue(200);
+    assertThat(Patience.quiet(3_600_000, true, false, 20)).hasValue(5_200);
   }
 }

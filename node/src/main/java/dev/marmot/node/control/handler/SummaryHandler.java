@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** What this node tells the others of itself. Thread-safe. */
 final class SummaryHandler {
-  /** Everybody asks once a second. */
+  /** Everybody asks once a second at most. */
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(800);
 
   /** For the size of the raft logs, the folder of each is read. */

@@ -7,15 +7,18 @@ import dev.marmot.raft.JobThread;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
-import java.util.concurrent.BlockingQueue;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection that another node has opened: its calls, and the answers. One thread reads, and
- * one writes; both end when its socket is closed.
+ * One connection that another node has opened: its calls, and the answers. One thread reads, until
+ * the socket is closed, and writes the answers that Raft has at once. Another one writes the rest,
+ * so that nobody else waits for a slow caller.
  */
 final class PeerSession {
   private static final Logger logger = LoggerFactory.getLogger(PeerSession.class);
@@ -27,32 +30,36 @@ final class PeerSession {
   private final PeerHello caller;
   private final PeerService service;
   private final ExecutorService calls;
-  private final BlockingQueue<PeerReply> replies = new LinkedBlockingQueue<>();
+  private final Executor writer;
+  private final Queue<PeerReply> replies = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean writerAwaited = new AtomicBoolean();
 
   PeerSession(Handshake.Accepted accepted, PeerService service, String name) {
     this.wire = accepted.wire();
     this.caller = accepted.hello();
     this.service = service;
     this.calls = JobThread.open(name + "-calls"); // begins with the first of them
+    this.writer = JobThread.open(name + "-answers"); // ends by itself
   }
 
   /** Serves until the connection ends. */
   void read() {
-    Thread writer = JobThread.daemon(Thread.currentThread().getName() + "-answers", this::write);
     boolean direct = false;
     try (wire) {
-      writer.start();
       wire.patience(SILENCE_MILLIS);
       service.came(caller);
       while (true) {
         PeerRequest request = wire.read(PeerRequest.parser());
-        if (request.getId() == 0) {
+        if (request.getId() == 0 && direct) { // no large answer is in the way
           replies.add(PeerReply.getDefaultInstance());
+          write();
+        } else if (request.getId() == 0) {
+          writeLater(PeerReply.getDefaultInstance());
         } else if (service.isDirect(request)) {
           direct = true;
-          service.answer(request, caller, replies::add);
+          answerHere(request);
         } else {
-          calls.execute(() -> service.answer(request, caller, replies::add));
+          calls.execute(() -> service.answer(request, caller, this::writeLater));
         }
       }
     } catch (IOException e) {
@@ -61,21 +68,48 @@ final class PeerSession {
         service.hungUp(caller);
       }
     } finally {
-      writer.interrupt();
       calls.shutdown();
     }
   }
 
-  private void write() {
+  private void answerHere(PeerRequest request) {
+    AtomicBoolean late = new AtomicBoolean();
+    service.answer(
+        request,
+        caller,
+        reply -> {
+          replies.add(reply);
+          if (late.get()) {
+            wakeWriter();
+          }
+        });
+    late.set(true);
+    if (!replies.isEmpty()) {
+      write();
+    }
+  }
+
+  private void writeLater(PeerReply reply) {
+    replies.add(reply);
+    wakeWriter();
+  }
+
+  private void wakeWriter() {
+    if (writerAwaited.compareAndSet(false, true)) {
+      writer.execute(
+          () -> {
+            writerAwaited.set(false);
+            write();
+          });
+    }
+  }
+
+  private synchronized void write() {
     try {
-      while (true) {
-        wire.write(replies.take());
-        if (replies.isEmpty()) {
-          wire.flush();
-        }
+      for (PeerReply reply = replies.poll(); reply != null; reply = replies.poll()) {
+        wire.write(reply);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the reader has ended
+      wire.flush();
     } catch (IOException e) {
       logger.atDebug().addKeyValue("reason", e.toString()).log("a connection ended");
       wire.close();

@@ -48,8 +48,8 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
 
   private static final Duration TICK = Duration.ofMillis(250);
 
-  /** Heartbeats are due twice in a second. Those of all logs leave together. */
-  private static final int TICKS_A_BEAT = 2;
+  /** Heartbeats are due at every second tick. Those of all logs leave together. */
+  private static final Duration BEAT = TICK.multipliedBy(2);
 
   private final RaftServer server;
   private final RaftTransport.Port port;
@@ -64,8 +64,9 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
 
   private volatile @Nullable PeerServer listener;
 
-  /** Since the last beat. Confined to the timer's thread. */
-  private int ticks;
+  // Confined to the timer's thread.
+  private boolean beatIsNext;
+  private boolean allRest;
 
   /**
    * The connections to one member.
@@ -92,17 +93,18 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
   public void start() throws IOException {
     port.service().direct(handlers(), this);
     listener = PeerServer.open(port.host(), port.port(), port.service());
-    JobThread.repeat(timer, "sending heartbeats", TICK, TICK, this::tick);
+    JobThread.repeat(timer, "sending heartbeats", TICK, () -> allRest ? BEAT : TICK, this::tick);
   }
 
   private void tick() {
-    ticks = (ticks + 1) % TICKS_A_BEAT;
     Rests rests = new Rests();
     for (FollowerAppender appender : appenders) {
       // Between two beats, what has failed is repeated.
-      appender.attempt(ticks == 0 ? () -> appender.beat(rests) : appender::notifyLogAppender);
+      appender.attempt(beatIsNext ? () -> appender.beat(rests) : appender::notifyLogAppender);
     }
     rests.send();
+    allRest = beatIsNext && rests.size() == appenders.size();
+    beatIsNext = allRest || !beatIsNext;
   }
 
   @Override

@@ -37,6 +37,7 @@ final class Rests {
   private static final long HEARD_MILLIS = 750;
 
   private final Map<PeerLink, List<Rest>> rests = new HashMap<>();
+  private int taken;
 
   private record Rest(FollowerAppender appender, RestingLog log) {}
 
@@ -59,7 +60,13 @@ final class Rests {
             .build();
     rests.computeIfAbsent(link, first -> new ArrayList<>()).add(new Rest(appender, log));
     follower.updateLastRpcSendTime(true);
+    taken++;
     return true;
+  }
+
+  /** How many heartbeats were taken. */
+  int size() {
+    return taken;
   }
 
   /** Sends what was taken. */

@@ -28,6 +28,7 @@ public final class FollowerElection {
 
   /**
    * A follower takes its leader for alive, as after a heartbeat, if that would tell it nothing new.
+   * The thread of Ratis' own timer ends then: from here on somebody must call {@link #stand}.
    *
    * @param committed index of the leader's last entry, which is committed
    * @return false when it needs a heartbeat
@@ -48,8 +49,17 @@ public final class FollowerElection {
       }
       // The kind of message that does not count as work under way.
       follower.updateLastRpcTime(FollowerState.UpdateType.REQUEST_VOTE);
+      if (follower.isAlive()) {
+        var unused = follower.stopRunning(); // it goes on noting when the leader speaks
+      }
       return true;
     }
+  }
+
+  /** Whether this is a follower that would never stand by itself. */
+  public static boolean hasNoTimer(RaftServer.Division division) {
+    FollowerState follower = ((RaftServerImpl) division).getRole().getFollowerState().orElse(null);
+    return follower != null && follower.getState() == Thread.State.TERMINATED;
   }
 
   /**
