@@ -125,8 +125,8 @@ final class RunCommand implements Callable<Integer> {
       throws InterruptedException {
     Thread atExit = new Thread(() -> stop(log, pane, node), config.self() + "-shutdown");
     Runtime.getRuntime().addShutdownHook(atExit);
-    try (HeapTrim trim = new HeapTrim()) {
-      trim.start();
+    try (HeapSizing heap = new HeapSizing()) {
+      heap.start();
       node.awaitTermination();
     }
     forget(atExit);

@@ -1,0 +1,106 @@
+package dev.marmot.node.cli;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import dev.marmot.raft.JobThread;
+import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+
+/**
+ * Makes the heap large when a load begins, and small again when it is over. The serial collector
+ * sizes it only when it collects all of it. At rest that is never; and under load Java 25 first
+ * moves rows through a tiny young generation until the old one is full. Confined to its thread.
+ */
+final class HeapSizing implements AutoCloseable {
+  /** Without a collection for so long, the load is over. */
+  private static final Duration REST = Duration.ofSeconds(30);
+
+  /** So many collections in a row, each so soon after the one before, are a load. */
+  private static final int MANY = 3;
+
+  private static final Duration SOON = Duration.ofMillis(300);
+
+  /** A heap that has grown by less since it was made small stays as it is. */
+  private static final long WORTH_BYTES = 64 << 20;
+
+  private static final int FREE_PERCENT_AT_REST = 40;
+  private static final int FREE_PERCENT_UNDER_LOAD = 80;
+  private static final String LEAST_FREE = "MinHeapFreeRatio";
+  private static final String MOST_FREE = "MaxHeapFreeRatio";
+
+  private final Thread thread = JobThread.daemon("heap-sizing", this::run);
+  private boolean large;
+  private long smallBytes;
+
+  /** For a process that is nothing but a node. */
+  void start() {
+    thread.start();
+  }
+
+  private void run() {
+    try {
+      while (true) {
+        round(REST);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the node ends
+    }
+  }
+
+  /** Waits for the next collection, or until the time of a rest is over. */
+  void round(Duration rest) throws InterruptedException {
+    Runtime java = Runtime.getRuntime();
+    if (collectsWithin(rest)) {
+      if (!large && collectsOften()) {
+        resize(FREE_PERCENT_UNDER_LOAD);
+        large = true;
+      }
+    } else if (large || java.totalMemory() > smallBytes + WORTH_BYTES) {
+      resize(FREE_PERCENT_AT_REST);
+      large = false;
+      smallBytes = java.totalMemory();
+    }
+  }
+
+  private static boolean collectsOften() throws InterruptedException {
+    int collections = 0;
+    while (collections < MANY && collectsWithin(SOON)) {
+      collections++;
+    }
+    return collections == MANY;
+  }
+
+  /** Java's beans tell it as well, but loading them would lengthen each start. */
+  private static boolean collectsWithin(Duration time) throws InterruptedException {
+    ReferenceQueue<Object> cleared = new ReferenceQueue<>();
+    Reference<Object> bait = new WeakReference<>(new Object(), cleared);
+    return cleared.remove(time.toMillis()) == bait;
+  }
+
+  private static void resize(int freePercent) {
+    HotSpotDiagnosticMXBean java =
+        ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+    String least = java.getVMOption(LEAST_FREE).getValue();
+    String most = java.getVMOption(MOST_FREE).getValue();
+    keepFree(java, Integer.toString(freePercent), Integer.toString(freePercent));
+    try {
+      System.gc();
+    } finally {
+      keepFree(java, least, most);
+    }
+  }
+
+  /** Java refuses a least share that is larger than the largest, also for a moment. */
+  private static void keepFree(HotSpotDiagnosticMXBean java, String least, String most) {
+    java.setVMOption(LEAST_FREE, "0");
+    java.setVMOption(MOST_FREE, most);
+    java.setVMOption(LEAST_FREE, least);
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+  }
+}

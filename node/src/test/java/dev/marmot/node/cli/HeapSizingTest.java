@@ -1,0 +1,71 @@
+package dev.marmot.node.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+class HeapSizingTest {
+  @Test
+  void withTheLaunchersOptions_theHeapGrowsWithALoad_andShrinksAfterIt() throws Exception {
+    Matcher options =
+        Pattern.compile("default_java_opts='(.*)'")
+            .matcher(Files.readString(Path.of("../scripts/marmot")));
+    assertThat(options.find()).isTrue();
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of(options.group(1).split(" ", -1)));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Load.class.getName()));
+    Process java =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+
+    List<Integer> mebibytes =
+        new String(java.getInputStream().readAllBytes(), UTF_8)
+            .lines()
+            .map(Integer::valueOf)
+            .toList();
+
+    assertThat(java.waitFor()).isZero();
+    assertThat(mebibytes.get(0)).as("before the load").isLessThan(48);
+    assertThat(mebibytes.get(1)).as("under load").isGreaterThan(100);
+    assertThat(mebibytes.get(2)).as("after a rest").isLessThan(32);
+  }
+
+  /** Makes garbage that alone would not let the heap grow, and prints the sizes of its heap. */
+  static final class Load {
+    private static final long LIMIT_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final byte[][] kept = new byte[200][];
+
+    private Load() {}
+
+    public static void main(String[] arguments) throws InterruptedException {
+      Arrays.setAll(kept, each -> new byte[1 << 16]);
+      System.out.println(mebibytes());
+      try (HeapSizing heap = new HeapSizing()) {
+        heap.start();
+        long begin = System.nanoTime();
+        while (mebibytes() <= 100 && System.nanoTime() - begin < LIMIT_NANOS) {
+          kept[0] = new byte[1 << 16];
+        }
+        System.out.println(mebibytes());
+      }
+      Arrays.fill(kept, null);
+      try (HeapSizing heap = new HeapSizing()) {
+        heap.round(Duration.ofMillis(100));
+        System.out.println(mebibytes());
+      }
+    }
+
+    private static long mebibytes() {
+      return Runtime.getRuntime().totalMemory() >> 20;
+    }
+  }
+}
