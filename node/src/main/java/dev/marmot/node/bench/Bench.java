@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Measures a cluster that it starts, and removes afterwards. Confined to the main thread. */
 public final class Bench {
@@ -36,6 +37,7 @@ public final class Bench {
     for (int node = 1; node <= options.nodes(); node++) {
       rig.create(rig.folder().createNode(node));
     }
+    Optional<Steal> before = Steal.now();
     progress.println("starting " + options.nodes() + " nodes in " + rig.folder().directory());
     double started =
         rig.cluster()
@@ -53,7 +55,21 @@ public final class Bench {
         found.addAll(measure(rig, scenario, started));
       }
     }
+    if (before.isPresent()) {
+      found.add(stolen(before.get()));
+    }
     return found;
+  }
+
+  private Measurement stolen(Steal before) throws IOException {
+    Measurement stolen = Steal.now().orElseThrow().since(before);
+    if (stolen.value() >= Steal.NOISY) {
+      progress.printf(
+          "this virtual machine was not quiet: its host gave %.0f %% of a core to others;"
+              + " measure again later%n",
+          stolen.value());
+    }
+    return stolen;
   }
 
   private List<Measurement> measure(Rig rig, Scenario scenario, double started)

@@ -3,9 +3,11 @@ package dev.marmot.node.bench;
 import dev.marmot.node.local.LocalNode;
 import dev.marmot.sqlite.sample.LoadTable;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -34,23 +36,28 @@ final class Delay {
       StepTimes origin = StepTimes.of(rig.cluster().nodes().get(0));
       StepTimes other = StepTimes.of(rig.cluster().nodes().get(1));
       double processor = Processes.meanNanos(rig);
+      Map<Path, Double> threads = Processes.raftNanos(rig);
       long[] delays = delays(rig, rate, rate * rig.options().seconds());
+      double raft = Processes.since(threads, Processes.raftNanos(rig)) / rig.options().nodes();
       processor = Processes.meanNanos(rig) - processor;
       found.addAll(figures("delay at " + rate + " commits/s", delays, round));
       if (rate == USUAL_RATE) {
         found.addAll(histogram(delays));
         found.addAll(way(rig, delays, origin, other));
-        found.add(
-            Measurement.of(
-                "processor time of a node for each of them",
-                processor / delays.length / NANOS,
-                Unit.MILLISECONDS));
+        found.add(each("processor time of a node for each of them", processor, delays));
+        if (!threads.isEmpty()) {
+          found.add(each("  of it Raft and its connections", raft, delays));
+        }
       }
     }
     int half = Math.max(1, fullRate(rig) / 2);
     long[] delays = delays(rig, half, half * rig.options().seconds());
     found.addAll(figures("delay at half of the full rate", delays, round));
     return found;
+  }
+
+  private static Measurement each(String what, double nanos, long[] commits) {
+    return Measurement.of(what, nanos / commits.length / NANOS, Unit.MILLISECONDS);
   }
 
   private static List<Measurement> figures(String what, long[] delays, double round) {

@@ -13,12 +13,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** What the processes of the nodes take. Stateless. */
 final class Processes {
   private static final Duration SETTLED = Duration.ofSeconds(10);
   private static final Duration WATCHED = Duration.ofSeconds(10);
   private static final double KIB = 1024;
+
+  /** How the names of the threads of Ratis, of raft-core and of the connections begin. */
+  private static final Pattern RAFT = Pattern.compile("n\\d+(@|-raft|-serves)|(to|from)-n");
 
   private Processes() {}
 
@@ -59,10 +63,7 @@ final class Processes {
       double resident = number(status.get(), "VmRSS") / KIB;
       found.add(Measurement.of("idle: resident memory", resident, Unit.MEBIBYTES));
       found.add(Measurement.of("idle: threads", number(status.get(), "Threads"), Unit.THREADS));
-      double since =
-          wakeUps(nodes.get(0)).entrySet().stream()
-              .mapToDouble(thread -> thread.getValue() - woken.getOrDefault(thread.getKey(), 0.0))
-              .sum();
+      double since = since(woken, wakeUps(nodes.get(0)));
       found.add(Measurement.of("idle: wake-ups", since / WATCHED.toSeconds(), Unit.A_SECOND));
     }
     return found;
@@ -102,17 +103,51 @@ final class Processes {
         .orElseThrow();
   }
 
-  /** How often each thread has slept, by Linux; empty elsewhere. */
+  /** Processor time of each thread of Raft and its connections, on all nodes; by Linux. */
+  static Map<Path, Double> raftNanos(Rig rig) throws IOException {
+    Map<Path, Double> nanos = new HashMap<>();
+    for (LocalNode node : rig.cluster().nodes()) {
+      nanos.putAll(perThread(node, Processes::raftNanos));
+    }
+    return nanos;
+  }
+
+  private static double raftNanos(Path thread) throws IOException {
+    Path times = thread.resolve("schedstat");
+    return RAFT.matcher(Files.readString(thread.resolve("comm"))).lookingAt() && Files.exists(times)
+        ? Double.parseDouble(Files.readString(times).split(" ", -1)[0])
+        : 0;
+  }
+
+  /** What the threads that are there now have added since. */
+  static double since(Map<Path, Double> before, Map<Path, Double> now) {
+    return now.entrySet().stream()
+        .mapToDouble(
+            thread -> Math.max(0, thread.getValue() - before.getOrDefault(thread.getKey(), 0.0)))
+        .sum();
+  }
+
+  /** How often each thread has slept. */
   private static Map<Path, Double> wakeUps(LocalNode node) throws IOException {
+    return perThread(
+        node,
+        thread -> number(Files.readAllLines(thread.resolve("status")), "voluntary_ctxt_switches"));
+  }
+
+  /** Reads a number in the folder that Linux has for a thread. */
+  private interface Counter {
+    double of(Path thread) throws IOException;
+  }
+
+  /** Empty where that is not Linux. */
+  private static Map<Path, Double> perThread(LocalNode node, Counter counter) throws IOException {
     Map<Path, Double> counts = new HashMap<>();
     Path threads = Path.of("/proc", Long.toString(node.process().pid()), "task");
     if (Files.exists(threads)) {
       try (DirectoryStream<Path> all = Files.newDirectoryStream(threads)) {
         for (Path thread : all) {
           try {
-            counts.put(
-                thread,
-                number(Files.readAllLines(thread.resolve("status")), "voluntary_ctxt_switches"));
+            counts.put(thread, counter.of(thread));
           } catch (IOException e) {
             if (Files.exists(thread)) { // else it has just ended
               throw e;
