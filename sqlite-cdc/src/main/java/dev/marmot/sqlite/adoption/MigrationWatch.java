@@ -66,7 +66,7 @@ public final class MigrationWatch implements AutoCloseable {
       Connection following,
       Hooks hooks,
       BookkeepingMemory memory,
-      Pin pin,
+      DatabaseFile file,
       BooleanSupplier sound,
       StoreOptions options)
       throws SQLException {
@@ -74,7 +74,6 @@ public final class MigrationWatch implements AutoCloseable {
     this.following = following;
     this.hooks = hooks;
     this.memory = memory;
-    this.pin = pin;
     this.options = options;
     this.pace = options.schema().orElseThrow();
     Statements.trustRows(connection);
@@ -82,6 +81,7 @@ public final class MigrationWatch implements AutoCloseable {
     Optional<KnownFile> before = SchemaMemory.load(connection);
     this.known = before.isPresent() ? before.get() : SchemaMemory.begin(connection, options);
     this.writer = new ReportingWriter(this::write, Checkpoints.of(following, this::movePin));
+    this.pin = Pin.open(file); // last: nothing fails with it open
     this.keeper = new PinKeeper(options.name(), pin, () -> known.header(), sound);
   }
 
@@ -113,7 +113,7 @@ public final class MigrationWatch implements AutoCloseable {
       throws SQLException {
     Connection own = file.connect();
     try {
-      return new MigrationWatch(own, following, hooks, memory, Pin.open(file), sound, options);
+      return new MigrationWatch(own, following, hooks, memory, file, sound, options);
     } catch (SQLException | RuntimeException e) {
       own.close();
       throw e;
