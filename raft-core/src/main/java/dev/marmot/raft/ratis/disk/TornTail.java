@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * judges its log so). It was never acknowledged, since that comes after the sync. Anything else
  * that cannot be read is damage, and so is everything in a segment that was closed: that stays, and
  * Ratis refuses it. Where a whole entry lies behind it nothing is cut either.
+ *
+ * <p>Room of zeros behind the last entry goes, too. Ratis (3.3.0) cannot read more of it than an
+ * entry may have once it has read a large one, and leaves that much when it is killed under load.
  */
 public final class TornTail {
   private static final Logger logger = LoggerFactory.getLogger(TornTail.class);
@@ -36,8 +39,12 @@ public final class TornTail {
 
   private final byte[] bytes;
 
+  /** Where the whole entries end; the length of the file when it lacks its header. */
+  private final int whole;
+
   private TornTail(byte[] bytes) {
     this.bytes = bytes;
+    this.whole = endOfEntries();
   }
 
   /** Looks at the open segment of a log that nobody has open. */
@@ -51,17 +58,15 @@ public final class TornTail {
       return; // Ratis had not begun it
     }
     for (Path file : open) {
-      byte[] bytes = Files.readAllBytes(file);
-      int end = new TornTail(bytes).end();
+      TornTail tail = new TornTail(Files.readAllBytes(file));
+      int end = tail.end();
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        if (end < bytes.length) {
-          channel.truncate(end);
-        }
+        channel.truncate(Math.min(end, tail.withoutRoom()));
         // Ratis takes for synced what it reads, also what a process wrote that died before its
         // sync.
         channel.force(true);
       }
-      if (end < bytes.length) {
+      if (end < tail.bytes.length) {
         logger
             .atWarn()
             .addKeyValue("file", file)
@@ -78,6 +83,17 @@ public final class TornTail {
   }
 
   private int end() {
+    return zerosFrom(whole) < bytes.length && torn(whole) && !entryBehind(whole)
+        ? whole
+        : bytes.length;
+  }
+
+  /** The length of the file without the zeros that are all that is behind its entries. */
+  private int withoutRoom() {
+    return zerosFrom(whole) == bytes.length ? whole : bytes.length;
+  }
+
+  private int endOfEntries() {
     int header = SegmentedRaftLogFormat.getHeaderLength();
     if (bytes.length < header || SegmentedRaftLogFormat.matchHeader(bytes, 0, header) < header) {
       return bytes.length; // Ratis knows what to do with a header
@@ -86,8 +102,7 @@ public final class TornTail {
     for (int next = entryEnd(at); next > 0; next = entryEnd(at)) {
       at = next;
     }
-    boolean written = zerosFrom(at) < bytes.length;
-    return written && torn(at) && !entryBehind(at) ? at : bytes.length;
+    return at;
   }
 
   /** The end of the whole entry that begins here; -1 when there is none. */

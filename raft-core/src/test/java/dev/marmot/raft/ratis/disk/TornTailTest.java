@@ -1,11 +1,13 @@
 package dev.marmot.raft.ratis.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.raft.ratis.CraftedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,10 +52,14 @@ final class TornTailTest {
 
   /** Reads as Ratis does at its start: any damage is an exception. */
   private int entries() throws IOException {
+    return entries(EntryBytes.MAX_MESSAGE);
+  }
+
+  private int entries(int largestEntry) throws IOException {
     return LogSegment.readSegmentFile(
         file.toFile(),
         LogSegmentPath.matchLogSegment(file).getStartEnd(),
-        SizeInBytes.valueOf(EntryBytes.MAX_MESSAGE),
+        SizeInBytes.valueOf(largestEntry),
         CorruptionPolicy.EXCEPTION,
         null,
         entry -> {});
@@ -101,6 +107,23 @@ final class TornTailTest {
             starts.get(5),
             whole.length);
     assertThat(TornTail.end(middle)).isEqualTo(start);
+  }
+
+  /** A node that was killed under load did not start again. */
+  @Test
+  void longRoomBehindALargeEntry_whichRatisCannotRead_isCut() throws IOException {
+    int largestEntry = 512 << 10;
+    Files.delete(file);
+    CraftedLog.segment(file, List.of(CraftedLog.data(1, 0, new byte[300_000])));
+    long written = Files.size(file);
+    Files.write(file, new byte[600_000], StandardOpenOption.APPEND);
+    assertThatThrownBy(() -> entries(largestEntry))
+        .hasStackTraceContaining("Resetting to invalid mark");
+
+    TornTail.cut(group);
+
+    assertThat(entries(largestEntry)).isEqualTo(1);
+    assertThat(Files.size(file)).isEqualTo(written);
   }
 
   @Test
