@@ -5,6 +5,7 @@ from collections import Counter
 
 from ..node import wait
 from ..program import kill_together
+from . import rows
 from .load import create
 
 OFTEN = ["kill", "pause", "migration"] * 2
@@ -24,7 +25,9 @@ class Faults:
         """By name. Each counts itself, if it really happened."""
         basic = {"kill": self.kill, "kill two at once": self.kill_two, "pause": self.pause,
                  "kill writer in or after a transaction": self.kill_writer, "writing without sidecar": self.down}
-        return basic if self.short else basic | {
+        # What this process writes is not seen by the library that loses power.
+        loads = {} if self.cluster.nodes[0].disk else {"kills under a load": self.kill_under_load}
+        return basic if self.short else basic | loads | {
             "pause one, kill another": self.pause_and_kill, "kill all at once": self.kill_all,
             "stop and start": self.stop, "kill writer anywhere": self.kill_writer_anywhere}
 
@@ -92,6 +95,21 @@ class Faults:
         for node in nodes:
             self.delay(1)
             node.start()
+
+    def kill_under_load(self):
+        """While the raft logs take their largest entries, and begin new segments."""
+        (origin,) = self.some(1)
+        for _ in range(3):
+            count = self.random.choice([3000, 6000])
+            rows.load(origin.db, origin.number, [self.random.randbytes(300) for _ in range(count)])
+            self.delay(0.6)
+            nodes = self.some(self.random.randint(1, len(self.cluster.nodes)))
+            self._killed("kills under a load", nodes)
+            for node in nodes:
+                node.start()
+            self.over = time.monotonic()
+            self.cluster.await_ready(limit=90)
+        rows.load(origin.db, origin.number, [])
 
     def power(self, kind, sizes):
         """Power cuts one after the other, the later ones while the nodes start and elect; None: of any number."""

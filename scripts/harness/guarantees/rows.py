@@ -18,6 +18,7 @@ CREATE TABLE part_b(id TEXT PRIMARY KEY, origin INTEGER, n INTEGER, pad BLOB);
 CREATE INDEX part_a_n ON part_a(origin, n);
 CREATE TABLE contested(k INTEGER PRIMARY KEY, uid TEXT, origin INTEGER, n INTEGER);
 CREATE TABLE name(id INTEGER PRIMARY KEY, name TEXT UNIQUE, code INTEGER UNIQUE, uid TEXT, origin INTEGER, n INTEGER);
+CREATE TABLE ballast(origin INTEGER, n INTEGER, pad BLOB, PRIMARY KEY(origin, n));
 CREATE TABLE relic(id INTEGER PRIMARY KEY, text TEXT);
 """
 RELIC = "nobody ever writes this row"
@@ -36,6 +37,14 @@ def create(path, origins):
             db.execute("INSERT INTO savings VALUES(?, ?, ?, ?)", (f"{o}-{i}", o, i, OPENING_BALANCE))
     db.execute("COMMIT")
     db.close()
+
+
+def load(path, origin, pads):
+    """One transaction that replaces the ballast of this origin. Only the comparison of the files judges it."""
+    with contextlib.closing(sqlite3.connect(path, timeout=120)) as db:
+        db.execute("DELETE FROM ballast WHERE origin=?", (origin,))
+        db.executemany("INSERT INTO ballast VALUES(?, ?, ?)", ((origin, n, pad) for n, pad in enumerate(pads)))
+        db.commit()
 
 
 def write(path, origin):
