@@ -277,9 +277,6 @@ final class Leadership {
   }
 
   private void balance() {
-    if (settled || ticks++ % ASK_EVERY == 0) {
-      members.voters(LogId.ORDER).forEach(this::askWhetherAble);
-    }
     Set<NodeId> live = liveVoters();
     if (!moving && able.keySet().containsAll(live)) {
       List<Move> moves = balancer.decide(System.nanoTime(), view(live));
@@ -288,6 +285,10 @@ final class Leadership {
         moving = true;
         next(moves.iterator());
       }
+    }
+    // Last, so that the balancer has seen each answer before the next one replaces it.
+    if (settled || ticks++ % ASK_EVERY == 0) {
+      members.voters(LogId.ORDER).forEach(this::askWhetherAble);
     }
   }
 
