@@ -37,7 +37,6 @@ final class Rests {
   private static final long HEARD_MILLIS = 750;
 
   private final Map<PeerLink, List<Rest>> rests = new HashMap<>();
-  private int taken;
 
   private record Rest(FollowerAppender appender, RestingLog log) {}
 
@@ -60,13 +59,12 @@ final class Rests {
             .build();
     rests.computeIfAbsent(link, first -> new ArrayList<>()).add(new Rest(appender, log));
     follower.updateLastRpcSendTime(true);
-    taken++;
     return true;
   }
 
   /** How many heartbeats were taken. */
   int size() {
-    return taken;
+    return rests.values().stream().mapToInt(List::size).sum();
   }
 
   /** Sends what was taken. */
