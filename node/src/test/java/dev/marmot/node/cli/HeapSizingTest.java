@@ -3,6 +3,7 @@ package dev.marmot.node.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.raft.JobThread;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,7 @@ class HeapSizingTest {
 
   /** Makes garbage that alone would not let the heap grow, and prints the sizes of its heap. */
   static final class Load {
-    private static final long LIMIT_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final byte[][] kept = new byte[200][];
 
     private Load() {}
@@ -49,18 +50,26 @@ class HeapSizingTest {
     public static void main(String[] arguments) throws InterruptedException {
       Arrays.setAll(kept, each -> new byte[1 << 16]);
       System.out.println(mebibytes());
+      Thread load = JobThread.daemon("load", Load::makeGarbage);
       try (HeapSizing heap = new HeapSizing()) {
-        heap.start();
+        load.start();
         long begin = System.nanoTime();
-        while (mebibytes() <= 100 && System.nanoTime() - begin < LIMIT_NANOS) {
-          kept[0] = new byte[1 << 16];
+        while (mebibytes() <= 100 && System.nanoTime() - begin < LIMIT.toNanos()) {
+          heap.round(LIMIT);
         }
+        heap.round(LIMIT); // it stays large while the load lasts
         System.out.println(mebibytes());
-      }
-      Arrays.fill(kept, null);
-      try (HeapSizing heap = new HeapSizing()) {
+        load.interrupt();
+        load.join();
+        Arrays.fill(kept, null);
         heap.round(Duration.ofMillis(100));
         System.out.println(mebibytes());
+      }
+    }
+
+    private static void makeGarbage() {
+      while (!Thread.interrupted()) {
+        kept[0] = new byte[1 << 16];
       }
     }
 
