@@ -211,13 +211,14 @@ final class HttpApi {
     return problem(fault.kind().http(), fault.kind().name(), String.valueOf(fault.getMessage()));
   }
 
-  /** As RFC 9457 has it. */
+  /** An RFC 9457 problem; {@code error} repeats {@code detail} for clients of the first release. */
   private static JsonObject problem(int status, String kind, String message) {
     return new JsonObject()
         .put("title", HttpResponseStatus.valueOf(status).reasonPhrase())
         .put("status", status)
         .put("detail", message)
-        .put("kind", kind);
+        .put("kind", kind)
+        .put("error", message);
   }
 
   static void send(HttpServerRequest request, JsonObject answer) {

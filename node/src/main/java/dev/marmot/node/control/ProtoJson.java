@@ -7,6 +7,7 @@ import com.google.protobuf.MessageOrBuilder;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Control messages as JSON, for scripts: every field is there, except a message within that is not
@@ -14,6 +15,10 @@ import java.util.List;
  * texts, which no shell script expects.) Pure functions.
  */
 public final class ProtoJson {
+  /** Message fields that a release wrote even when they were not set, so scripts rely on them. */
+  private static final Set<String> ALWAYS_PRESENT =
+      Set.of("dev.marmot.proto.v1.VerifyReply.before_repair");
+
   private ProtoJson() {}
 
   /** Indented text, fields in the order of their declaration. */
@@ -45,7 +50,8 @@ public final class ProtoJson {
       boolean absent =
           field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
               && !field.isRepeated()
-              && !message.hasField(field);
+              && !message.hasField(field)
+              && !ALWAYS_PRESENT.contains(field.getFullName());
       if (!absent) {
         object.put(field.getJsonName(), value(field, message.getField(field)));
       }

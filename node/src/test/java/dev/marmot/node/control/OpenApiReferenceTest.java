@@ -232,7 +232,9 @@ class OpenApiReferenceTest {
   private JsonObject problem() {
     schemas.put(
         "Problem",
-        object(JsonObject.of("title", TEXT, "status", NUMBER, "detail", TEXT, "kind", TEXT)));
+        object(
+            JsonObject.of(
+                "title", TEXT, "status", NUMBER, "detail", TEXT, "kind", TEXT, "error", TEXT)));
     return new JsonObject().put("$ref", "#/components/schemas/Problem");
   }
 

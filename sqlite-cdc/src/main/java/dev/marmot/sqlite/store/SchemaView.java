@@ -20,17 +20,20 @@ import dev.marmot.sqlite.ddl.state.SchemaHistory.Made;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.kept.ConflictLog;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * What is known of the file's schema and its changes, for operators. Thread-safe; all is empty
- * where schema changes do not replicate.
+ * What is known of the file's schema and its changes, for operators. Thread-safe; changes are empty
+ * where they do not replicate.
  */
 public final class SchemaView implements SchemaPreview {
   /** Migration tools are done sooner, unless they rebuild large tables. */
@@ -52,6 +55,15 @@ public final class SchemaView implements SchemaPreview {
   /** Hash of what the file declares; 0 where schema changes do not replicate. */
   public long declared() {
     return watch().map(known -> known.known().schema().fingerprint()).orElse(0L);
+  }
+
+  /** Each table that is not excluded, with the reason if it is not replicated. */
+  public SortedMap<String, Optional<String>> tables() {
+    DatabaseSchema schema = sides.status().withSchema("list the tables", (in, read) -> read);
+    SortedMap<String, Optional<String>> tables = new TreeMap<>();
+    schema.tables().keySet().forEach(name -> tables.put(name, Optional.empty()));
+    schema.refused().forEach(table -> tables.put(table.table(), Optional.of(table.reason())));
+    return tables;
   }
 
   /** The newest ordered changes, oldest of them first. */

@@ -12,6 +12,7 @@ import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
+import dev.marmot.proto.v1.TableStatus;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.Member;
 import dev.marmot.sqlite.FileInDoubtException;
@@ -20,6 +21,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,10 +104,23 @@ record StatusHandler(
           .setConflictArchive(ConflictsHandler.archive(store))
           .setHeldRows(counts.held())
           .setParkedRows(counts.parked())
+          .addAllTables(tables(store.schema().tables()))
           .setSchema(schema.status());
     } catch (FileInDoubtException e) {
       log.atDebug().setCause(e).log("status without the file");
     }
+  }
+
+  private static List<TableStatus> tables(SortedMap<String, Optional<String>> refusals) {
+    return refusals.entrySet().stream()
+        .map(
+            table ->
+                TableStatus.newBuilder()
+                    .setTable(table.getKey())
+                    .setReplicated(table.getValue().isEmpty())
+                    .setReason(table.getValue().orElse(""))
+                    .build())
+        .toList();
   }
 
   private RaftLogStatus log(LogStatus status) {
