@@ -31,6 +31,7 @@
     <grpc.version>1.83.1</grpc.version>
     <guava.version>33.6.0-jre</guava.version>
     <hash4j.version>0.26.0</hash4j.version>
+    <jackson.version>2.21.9</jackson.version>
     <jagged.version>1.0.0</jagged.version>
     <jmh.version>1.37</jmh.version>
     <jnats.version>2.26.4</jnats.version>
@@ -42,7 +43,8 @@
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
-    <preact.version>10.28.0</preact.version>
+    <!-- 10.26.5 to 10.28.1 have CVE-2026-22028. Take 10.28.2 or later once its WebJar is available. -->
+    <preact.version>10.26.4</preact.version>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <protobuf.version>4.36.2</protobuf.version>
@@ -57,8 +59,10 @@
     <!-- Most tests are over before the second compiler has paid off. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
     <uplot.version>1.6.30</uplot.version>
-    <vertx.version>5.0.7</vertx.version>
-    <zstd.version>1.5.7-7</zstd.version>
+    <vertx.version>5.0.12</vertx.version>
+    <!-- The gRPC, schema and annotation modules, which run on any Vert.x 5.0 core. -->
+    <vertx-modules.version>5.0.7</vertx-modules.version>
+    <zstd.version>1.5.7-14</zstd.version>
   </properties>
 
   <dependencyManagement>
@@ -142,7 +146,13 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-json-schema</artifactId>
-        <version>${vertx.version}</version>
+        <version>${vertx-modules.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Vert.x would bring one with published advisories. -->
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
@@ -177,12 +187,12 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-codegen-api</artifactId>
-        <version>${vertx.version}</version>
+        <version>${vertx-modules.version}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-codegen-json</artifactId>
-        <version>${vertx.version}</version>
+        <version>${vertx-modules.version}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
@@ -192,12 +202,12 @@
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpcio-client</artifactId>
-        <version>${vertx.version}</version>
+        <version>${vertx-modules.version}</version>
       </dependency>
       <dependency>
         <groupId>io.vertx</groupId>
         <artifactId>vertx-grpcio-server</artifactId>
-        <version>${vertx.version}</version>
+        <version>${vertx-modules.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
@@ -442,6 +452,11 @@
                     <exclude>com.google.protobuf:protobuf-java:(,4.28.2)</exclude>
                     <!-- CVE-2023-32697 -->
                     <exclude>org.xerial:sqlite-jdbc:(,3.41.2.2)</exclude>
+                    <!-- CVE-2026-22028 -->
+                    <exclude>org.webjars.npm:preact:[10.26.5,10.28.2)</exclude>
+                    <exclude>io.vertx:vertx-core:(,5.0.12)</exclude>
+                    <exclude>com.github.luben:zstd-jni:(,1.5.7-14)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.9)</exclude>
                   </excludes>
                 </bannedDependencies>
                 <enforceBytecodeVersion>
