@@ -26,6 +26,8 @@
     <jboss-logging.version>3.6.1.Final</jboss-logging.version>
     <elytron.version>2.9.4.Final</elytron.version>
     <checkstyle.version>12.3.1</checkstyle.version>
+    <!-- An argument of the compiler. Any other, as in -Derror.prone=-g, builds without these checks. -->
+    <error.prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</error.prone>
     <errorprone.version>2.42.0</errorprone.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <grpc.version>1.83.1</grpc.version>
@@ -95,6 +97,16 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>dev.marmot</groupId>
+        <artifactId>marmot-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.marmot</groupId>
+        <artifactId>marmot-node</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.marmot</groupId>
@@ -330,6 +342,13 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.5.1</version>
+          <configuration>
+            <archive>
+              <manifest>
+                <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+              </manifest>
+            </archive>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -394,7 +413,7 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>-XDstringConcat=inline</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
+            <arg>${error.prone}</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>

@@ -54,7 +54,7 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
     tests = ("LongMigrations", "MigrationsTest") if chosen.migrations else ("LongSimulation", "SimulationTest")
     if chosen.single_writer:
         tests = ("LongMigrations", "SingleWriterTest")
-    _run("simulate", "node", tests, chosen)
+    _run("simulate", "node/engine", tests, chosen)
 
 
 def properties():

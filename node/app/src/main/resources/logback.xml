@@ -1,0 +1,49 @@
+<configuration>
+  <!-- Of TEXT and JSON only one is used, which logback would complain of on standard output. -->
+  <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+
+  <import class="ch.qos.logback.core.ConsoleAppender"/>
+  <import class="ch.qos.logback.classic.encoder.PatternLayoutEncoder"/>
+
+  <appender name="TEXT" class="ConsoleAppender">
+    <target>System.err</target>
+    <encoder class="PatternLayoutEncoder">
+      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg %kvp%n</pattern>
+    </encoder>
+  </appender>
+
+  <appender name="EVENTS" class="dev.marmot.node.cli.EventAppender"/>
+
+  <appender name="JSON" class="ConsoleAppender">
+    <target>System.err</target>
+    <encoder class="ch.qos.logback.classic.encoder.JsonEncoder">
+      <withContext>false</withContext>
+      <withSequenceNumber>false</withSequenceNumber>
+      <withNanoseconds>false</withNanoseconds>
+      <withMDC>false</withMDC>
+      <withArguments>false</withArguments>
+      <withMessage>false</withMessage>
+      <withFormattedMessage>true</withFormattedMessage>
+    </encoder>
+  </appender>
+
+  <logger name="marmot" level="${marmot.log.level:-INFO}">
+    <appender-ref ref="EVENTS"/>
+  </logger>
+  <logger name="dev.marmot" level="${marmot.log.level:-INFO}">
+    <appender-ref ref="EVENTS"/>
+  </logger>
+  <!-- Who changed what: whatever the level is. -->
+  <logger name="audit" level="INFO"/>
+  <!-- Ratis tells every election and every lost peer at WARN; our own logs say what matters of it. -->
+  <logger name="org.apache.ratis" level="ERROR"/>
+  <!-- Heartbeats that arrive while a node closes are errors to it; real failures reach our own code. -->
+  <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
+
+  <!-- The client of the control pane reports what happened to a call by itself. -->
+  <logger name="io.vertx.core.http.impl.HttpClientResponseImpl" level="OFF"/>
+
+  <root level="WARN">
+    <appender-ref ref="${marmot.log.format:-TEXT}"/>
+  </root>
+</configuration>

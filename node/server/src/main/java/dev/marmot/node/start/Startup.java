@@ -1,0 +1,394 @@
+package dev.marmot.node.start;
+
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.identity.Identities;
+import dev.marmot.node.replication.order.KnownLives;
+import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.identity.ResetNote;
+import dev.marmot.node.identity.StartCheck;
+import dev.marmot.node.identity.StartCheck.FileFacts;
+import dev.marmot.node.replication.order.StartNumber;
+import dev.marmot.node.replication.order.EpochCounter;
+import dev.marmot.node.replication.order.OlderCopyCheck;
+import dev.marmot.proto.v1.DescribeReply;
+import dev.marmot.proto.v1.FirstContent;
+import dev.marmot.proto.v1.KnownLife;
+import dev.marmot.proto.v1.MemberAddress;
+import dev.marmot.proto.v1.NodeIdentity;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RemovedException;
+import dev.marmot.raft.ratis.RatisNode;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.snapshot.Adoption;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings options, directory, SQLite file and cluster together before anything runs: who this node
+ * is, whether its file is the one that belongs to its raft logs, and where the rows come from when
+ * it is not. Confined to the starting thread.
+ */
+public final class Startup {
+  private static final Logger log = LoggerFactory.getLogger(Startup.class);
+
+  private final NodeConfig config;
+  private final NodeDirectory directory;
+  private final StoreOptions options;
+  private final Consumer<String> progress;
+
+  /**
+   * @param progress told what the start is doing
+   */
+  public Startup(NodeConfig config, NodeDirectory directory, Consumer<String> progress) {
+    this.config = config;
+    this.directory = directory;
+    this.progress = progress;
+    this.options = FileOptions.of(config, directory);
+  }
+
+  /**
+   * What the start found out.
+   *
+   * @param members everybody who is known, this node included
+   * @param joining whether this node has to be made a member first
+   * @param rowsInDoubt whether the rows of the file come from elsewhere
+   * @param content what the nodes of a new cluster compare, with the identity
+   */
+  public record Prepared(
+      NodeIdentity identity,
+      SqliteReplicaStore store,
+      List<Member> members,
+      boolean joining,
+      boolean rowsInDoubt,
+      FirstContent content,
+      EpochCounter epochs) {}
+
+  /** Opens the file; throws, with a message for the operator, when something does not fit. */
+  public Prepared prepare() throws IOException {
+    InitialContent reading =
+        new InitialContent(
+            config.database(),
+            config.replication().excluded(),
+            table -> progress.accept("reading the file for the first comparison: " + table));
+    try (reading) {
+      return prepare(reading);
+    }
+  }
+
+  private Prepared prepare(InitialContent reading) throws IOException {
+    Optional<NodeIdentity> stored = directory.identity();
+    Optional<DescribeReply> cluster = cluster(stored);
+    NodeIdentity wanted = wanted(stored, cluster);
+    List<Member> members = members(cluster, Identities.recovered(wanted));
+    boolean newcomer = stored.isEmpty() && cluster.isPresent();
+    boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
+    if (fileLost
+        && !(newcomer
+            && new FromStore(config, progress).bring(others(members), directory.snapshots()))) {
+      log.atWarn()
+          .addKeyValue("database", config.database())
+          .log("no database file: downloading a snapshot");
+      new Introduction(config)
+          .bring(others(members), directory.snapshots(), config.database(), progress);
+    }
+    if (newcomer) {
+      // Of a former life under this id only the cluster knows.
+      directory.epochsAfter(newestEpoch(cluster.get().getKnown()));
+    }
+    EpochCounter epochs = directory.epochCounter();
+    Optional<ResetNote> reset = directory.reset().filter(note -> note.copy().isEmpty());
+    boolean adopts = config.raft().adopt() || reset.isPresent();
+    SqliteReplicaStore store = open(newcomer, adopts && !fileLost, reset, reading);
+    try {
+      boolean trusted = fileLost || newcomer || adopts;
+      identify(store, wanted, trusted, stored);
+      if (newcomer) {
+        refuse(check(store, epochs).proof(KnownLives.last(cluster.get().getKnown())));
+      } else {
+        checkKnown(store, epochs, wanted.getCluster(), members);
+      }
+      StartNumber start = begin(store, wanted, stored);
+      boolean inDoubt = store.facts().mustInstall();
+      NodeIdentity identity =
+          wanted.toBuilder().setFile(store.state().file()).setStart(start.number()).build();
+      boolean alone = members.size() == 1;
+      FirstContent noted =
+          content(store, alone || fileLost || cluster.isPresent() || inDoubt, reading);
+      // Who comes late has the schema with which the cluster began, and gets what followed.
+      FirstContent content =
+          noted.getAgreed()
+              ? noted
+              : noted.toBuilder().setSchema(store.schema().declared()).build();
+      return new Prepared(
+          identity,
+          store,
+          members,
+          cluster.isPresent(),
+          inDoubt,
+          content.toBuilder().setIdentity(identity).build(),
+          epochs);
+    } catch (IOException | RuntimeException e) {
+      store.close();
+      throw e;
+    }
+  }
+
+  /** Who this node is to be: by the cluster's word, by its directory, or by its options. */
+  private NodeIdentity wanted(Optional<NodeIdentity> stored, Optional<DescribeReply> cluster)
+      throws IOException {
+    if (cluster.isPresent()) {
+      return member(cluster.get().getIdentity());
+    }
+    if (stored.isPresent() && config.raft().join().isPresent()) {
+      return stored.get();
+    }
+    boolean movable =
+        config.security().trust().asksForProof()
+            && RatisNode.name(directory.raftLogs()).isPresent();
+    return stored.isPresent() && movable
+        ? Identities.ofMovable(config, stored.get())
+        : Identities.of(config, stored);
+  }
+
+  /** What a member of that cluster is; its own options count where they may differ. */
+  private NodeIdentity member(NodeIdentity cluster) {
+    return cluster.toBuilder()
+        .setNodeId(config.self().value())
+        .clearExcluded()
+        .addAllExcluded(config.replication().excluded().globs())
+        .setSchema(config.replication().schema().replicates())
+        .clearEncoding()
+        .build();
+  }
+
+  /** The cluster that this node is to join; a node that has been in it needs nobody's word. */
+  private Optional<DescribeReply> cluster(Optional<NodeIdentity> stored) throws IOException {
+    if (config.raft().join().isEmpty()) {
+      return Optional.empty();
+    }
+    Address member = config.raft().join().get();
+    try {
+      progress.accept("asking " + member + " about the cluster");
+      boolean newcomer = stored.isEmpty() && !config.raft().replace();
+      DescribeReply reply =
+          new Introduction(config)
+              .describe(member, config.self().value(), newcomer ? config.self().value() : 0);
+      if (reply.getKnown().getEpoch() == ReplicaState.REMOVED) {
+        throw new RemovedException(config.self());
+      }
+      Optional<String> refusal = Joining.refusal(config, member, reply);
+      if (refusal.isPresent()) {
+        throw new IllegalStateException(refusal.get());
+      }
+      return Optional.of(reply);
+    } catch (IOException e) {
+      if (stored.isEmpty()) {
+        throw e;
+      }
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("continuing without an answer from the cluster");
+      return Optional.empty();
+    }
+  }
+
+  private List<Member> members(Optional<DescribeReply> cluster, boolean recovered) {
+    List<Member> members = new ArrayList<>();
+    if (cluster.isEmpty() && !recovered) {
+      members.addAll(config.raft().members());
+      return members;
+    }
+    for (MemberAddress member : cluster.map(DescribeReply::getMembersList).orElse(List.of())) {
+      if (member.getNodeId() != config.self().value()) {
+        members.add(Identities.member(member));
+      }
+    }
+    members.addAll(
+        config.raft().members().stream().filter(m -> m.id().equals(config.self())).toList());
+    return members;
+  }
+
+  private List<Address> others(List<Member> members) {
+    return members.stream()
+        .filter(member -> !member.id().equals(config.self()))
+        .map(member -> new Address(member.host(), member.port()))
+        .toList();
+  }
+
+  /** Opens the file, which a newcomer may have copied from somewhere. */
+  private SqliteReplicaStore open(
+      boolean newcomer, boolean adopts, Optional<ResetNote> reset, InitialContent reading)
+      throws IOException {
+    progress.accept("opening the file");
+    boolean known = Adoption.isReplicated(config.database());
+    SqliteReplicaStore store =
+        newcomer
+            ? SqliteReplicaStore.open(config.database(), options)
+            : SqliteReplicaStore.open(config.database(), options, reading::begin);
+    String self = Integer.toString(config.self().value());
+    boolean foreign = store.meta("node").filter(node -> !node.equals(self)).isPresent();
+    if (adopts || (newcomer && (foreign || !known))) {
+      store.close();
+      Path kept = Adoption.keepAside(config.database(), Instant.now());
+      log.atWarn().addKeyValue("copy", kept).log("replacing the file's rows with the cluster's");
+      boolean renewed = Adoption.adopt(config.database());
+      store = SqliteReplicaStore.open(config.database(), options);
+      if (!renewed) {
+        store.requireInstall();
+      }
+      if (reset.isPresent()) {
+        directory.reset(reset.get().begun(kept));
+      }
+    } else if (reset.isPresent()) {
+      directory.reset(Optional.empty()); // the file is gone, so that only the cluster has rows
+    }
+    return store;
+  }
+
+  /**
+   * Checks that options, directory and file belong together.
+   *
+   * @param trusted whether the file is new here, or its rows come from the cluster anyway
+   */
+  private void identify(
+      SqliteReplicaStore store, NodeIdentity wanted, boolean trusted, Optional<NodeIdentity> stored)
+      throws IOException {
+    FileFacts facts =
+        new FileFacts(
+            config.database(),
+            store.state().file(),
+            store.meta("cluster"),
+            store.meta("node"),
+            store.state().position(),
+            trusted || FirstContents.bound(store));
+    NodeIdentity now = wanted.toBuilder().setFile(store.state().file()).build();
+    Optional<NodeIdentity> before =
+        trusted ? stored.map(id -> id.toBuilder().setFile(facts.file()).build()) : stored;
+    refuse(StartCheck.refusal(now, directory.path(), before, trusted ? facts.placed() : facts));
+    if (!trusted) {
+      refuse(
+          directory
+              .starts()
+              .refusal(
+                  config.self().value(), config.database(), directory.path(), lastStart(store)));
+    }
+    if (stored.isPresent() && !facts.bound()) {
+      reshape(stored.get(), now);
+    }
+  }
+
+  /** Gives file and directory the number of this start, and writes down what is new. */
+  private StartNumber begin(
+      SqliteReplicaStore store, NodeIdentity wanted, Optional<NodeIdentity> stored)
+      throws IOException {
+    NodeIdentity now = wanted.toBuilder().setFile(store.state().file()).build();
+    StartNumber begun = directory.begin(lastStart(store), start -> store.start(start.toString()));
+    store.meta("cluster", now.getCluster());
+    store.meta("node", Integer.toString(now.getNodeId()));
+    if (stored.isEmpty() || !stored.get().equals(now)) {
+      directory.identity(now);
+    }
+    return begun;
+  }
+
+  /** Logs of a cluster that never began, in which nothing was ever written, become those of now. */
+  private void reshape(NodeIdentity before, NodeIdentity now) throws IOException {
+    if (!before.getCluster().equals(now.getCluster()) || before.getShards() != now.getShards()) {
+      log.atWarn()
+          .addKeyValue("shards", now.getShards())
+          .addKeyValue("members", now.getMembersList())
+          .log("options changed before the first comparison");
+      RatisNode.reshape(
+          directory.raftLogs(), before.getCluster(), now.getCluster(), now.getShards());
+    }
+  }
+
+  /**
+   * What the first comparison needs; reads the whole file when changes begin to be logged now.
+   *
+   * @param nothingOwn whether the rows come from the cluster, or there is nobody to compare with
+   */
+  private FirstContent content(
+      SqliteReplicaStore store, boolean nothingOwn, InitialContent reading) {
+    Optional<FirstContent> noted = FirstContents.read(store);
+    if (noted.isEmpty() && (nothingOwn || store.state().position() >= 0)) {
+      if (store.state().position() < 0) {
+        FirstContents.write(store, FirstContents.taken());
+      }
+      return FirstContents.taken();
+    }
+    FirstContent content = noted.orElseGet(() -> FirstContents.begin(reading, store));
+    int seed = config.raft().seedFrom().map(NodeId::value).orElse(config.self().value());
+    return content.getAgreed() || seed == config.self().value()
+        ? content
+        : content.toBuilder().setSeed(seed).build();
+  }
+
+  private static Optional<StartNumber> lastStart(SqliteReplicaStore store) throws IOException {
+    try {
+      return store.start().map(StartNumber::parse);
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "cannot read the number of the last start in the file: %s; run `marmot cleanup` on it and"
+                  .formatted(e.getMessage())
+              + " join again",
+          e);
+    }
+  }
+
+  /** Asks whoever answers whether this node has lived on after what its disk knows. */
+  private void checkKnown(
+      SqliteReplicaStore store, EpochCounter epochs, String cluster, List<Member> members)
+      throws IOException {
+    Optional<String> name = RatisNode.name(directory.raftLogs());
+    if (name.isEmpty()) {
+      return;
+    }
+    int self = config.self().value();
+    long lastStart = directory.starts().done().map(StartNumber::number).orElse(0L);
+    KnownLives lives =
+        new KnownLives(self, name.get(), store.state().file(), lastStart, check(store, epochs));
+    progress.accept("checking this node's identity with the other nodes");
+    for (KnownLife known : new Introduction(config).known(others(members), cluster, self)) {
+      refuse(lives.refusal(known));
+    }
+  }
+
+  /** What the file can have sent, for all that it says itself. */
+  private OlderCopyCheck check(SqliteReplicaStore store, EpochCounter epochs) {
+    return new OlderCopyCheck(
+        config.self().value(),
+        store.state(),
+        store.newestSeq(),
+        store::mark,
+        epochs.load(),
+        epochs::hasOpened,
+        epochs::isForeign);
+  }
+
+  private static void refuse(Optional<String> refusal) throws IOException {
+    if (refusal.isPresent()) {
+      throw new IOException(refusal.get());
+    }
+  }
+
+  /** Above it are no epochs of a former life, for all that the member knows that was asked. */
+  private static long newestEpoch(KnownLife known) {
+    return known.getEpoch() == ReplicaState.REMOVED
+        ? known.getLastEpoch()
+        : Math.max(known.getEpoch(), known.getLastEpoch());
+  }
+}
