@@ -223,13 +223,15 @@
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
-        <artifactId>ratis-metrics-api</artifactId>
-        <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
         <version>${ratis.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- Its copies of Guava, protobuf, gRPC and Netty: see the relocations in raft-core. -->
+            <groupId>org.apache.ratis</groupId>
+            <artifactId>ratis-thirdparty-misc</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -488,12 +490,6 @@
                   <ignoreClasses>
                     <ignoreClass>org.jspecify.*</ignoreClass>
                     <ignoreClass>android.annotation.*</ignoreClass>
-                    <!-- Ours take the place of those of Ratis, on purpose: see there. -->
-                    <ignoreClass>org.apache.ratis.util.AtomicFileOutputStream</ignoreClass>
-                    <ignoreClass>org.apache.ratis.util.AwaitForSignal</ignoreClass>
-                    <ignoreClass>org.apache.ratis.util.AwaitToRun</ignoreClass>
-                    <ignoreClass>org.apache.ratis.util.JmxRegister</ignoreClass>
-                    <ignoreClass>org.apache.ratis.util.JvmPauseMonitor*</ignoreClass>
                   </ignoreClasses>
                   <scopes>
                     <scope>compile</scope>

@@ -7,8 +7,8 @@
     </encoder>
   </appender>
   <logger name="dev.marmot" level="${marmot.log.level:-ERROR}"/>
-  <logger name="org.apache.ratis" level="ERROR"/>
-  <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
+  <logger name="dev.marmot.shaded.ratis" level="ERROR"/>
+  <logger name="dev.marmot.shaded.ratis.server.RaftServer$Division" level="OFF"/>
   <root level="ERROR">
     <appender-ref ref="TEXT"/>
   </root>

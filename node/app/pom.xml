@@ -43,6 +43,12 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <!-- Named here for the bill of materials; marmot-raft-core has a relocated copy. -->
+      <groupId>org.apache.ratis</groupId>
+      <artifactId>ratis-server</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- Named here for the bill of materials; marmot-node has a few files of it. -->
       <groupId>org.webjars.npm</groupId>
       <artifactId>preact</artifactId>
@@ -136,46 +142,12 @@
             <phase>package</phase>
             <configuration>
               <outputFile>${node.directory}/target/marmot.jar</outputFile>
-              <relocations>
-                <!-- Ratis uses the same Guava and protobuf as everybody else: fewer classes to ship, load and compile. -->
-                <relocation>
-                  <pattern>org.apache.ratis.thirdparty.com.google</pattern>
-                  <shadedPattern>com.google</shadedPattern>
-                </relocation>
-              </relocations>
+              <artifactSet>
+                <excludes>
+                  <exclude>org.apache.ratis:*</exclude>
+                </excludes>
+              </artifactSet>
               <filters>
-                <filter>
-                  <artifact>org.apache.ratis:ratis-common</artifact>
-                  <excludes>
-                    <!-- raft-core has others. -->
-                    <exclude>org/apache/ratis/util/AtomicFileOutputStream.class</exclude>
-                    <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
-                    <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>
-                    <exclude>org/apache/ratis/util/JmxRegister.class</exclude>
-                    <exclude>org/apache/ratis/util/JvmPauseMonitor*.class</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>org.apache.ratis:ratis-thirdparty-misc</artifact>
-                  <excludes>
-                    <!-- Raft has our transport, and no metrics of its own. -->
-                    <exclude>org/apache/ratis/thirdparty/com/codahale/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/io/grpc/**</exclude>
-                    <exclude>org/apache/ratis/thirdparty/io/netty/**</exclude>
-                    <exclude>META-INF/native/**</exclude>
-                    <!-- Its copies of Guava and protobuf: see the relocations. -->
-                    <exclude>org/apache/ratis/thirdparty/com/google/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- The messages of Ratis' other transports, and of its tests. -->
-                  <artifact>org.apache.ratis:ratis-proto</artifact>
-                  <excludes>
-                    <exclude>org/apache/ratis/proto/grpc/**</exclude>
-                    <exclude>org/apache/ratis/proto/netty/**</exclude>
-                    <exclude>org/apache/ratis/test/**</exclude>
-                  </excludes>
-                </filter>
                 <filter>
                   <!-- The build has made newer ones of its classes. -->
                   <artifact>info.picocli:picocli</artifact>

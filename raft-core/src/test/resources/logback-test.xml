@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <logger name="dev.marmot" level="INFO"/>
-  <logger name="org.apache.ratis" level="ERROR"/>
+  <logger name="dev.marmot.shaded.ratis" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

@@ -36,9 +36,9 @@
   <!-- Who changed what: whatever the level is. -->
   <logger name="audit" level="INFO"/>
   <!-- Ratis tells every election and every lost peer at WARN; our own logs say what matters of it. -->
-  <logger name="org.apache.ratis" level="ERROR"/>
+  <logger name="dev.marmot.shaded.ratis" level="ERROR"/>
   <!-- Heartbeats that arrive while a node closes are errors to it; real failures reach our own code. -->
-  <logger name="org.apache.ratis.server.RaftServer$Division" level="OFF"/>
+  <logger name="dev.marmot.shaded.ratis.server.RaftServer$Division" level="OFF"/>
 
   <!-- The client of the control pane reports what happened to a call by itself. -->
   <logger name="io.vertx.core.http.impl.HttpClientResponseImpl" level="OFF"/>

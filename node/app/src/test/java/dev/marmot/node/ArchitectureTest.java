@@ -26,6 +26,7 @@ class ArchitectureTest {
   private static JavaClasses marmot() {
     ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
     return new ClassFileImporter()
+        .withImportOption(location -> !location.contains("/dev/marmot/shaded/"))
         .importUrls(
             Stream.of(Main.class, Node.class, Replicator.class, LogId.class, RowKey.class)
                 .map(ArchitectureTest::module)
@@ -64,12 +65,13 @@ class ArchitectureTest {
   void ratis_isKnownToOnePackage() {
     noClasses()
         .that()
-        // What Ratis shows only to its own packages is in classes of ours there.
-        .resideOutsideOfPackages("dev.marmot.raft.ratis..", "org.apache.ratis..")
+        .resideOutsideOfPackage("dev.marmot.raft.ratis..")
         .should()
         .dependOnClassesThat()
-        .resideInAPackage("org.apache.ratis..")
+        .resideInAPackage("dev.marmot.shaded.ratis..")
         .check(MARMOT);
+    // The build sees the original, but no application does.
+    forbid("dev.marmot..", "org.apache.ratis..");
   }
 
   @Test

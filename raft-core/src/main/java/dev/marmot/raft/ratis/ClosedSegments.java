@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.raftlog.RaftLogIndex;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLogIndex;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLog;
 
 /**
  * Lets Ratis forget what it has read of the closed segments of a log. Immutable.

@@ -6,14 +6,14 @@ import dev.marmot.raft.ratis.rpc.RaftTransport;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.ServerPool;
-import org.apache.ratis.util.ProtoUtils;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.impl.ServerPool;
+import dev.marmot.shaded.ratis.util.ProtoUtils;
 
 /**
  * Takes what leaders send before Ratis does: corrects what Ratis would take wrongly, notes how far

@@ -16,11 +16,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftConfiguration;
-import org.apache.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.RaftConfiguration;
+import dev.marmot.shaded.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /** Who takes part in which log, as this node's copies know it. Thread-safe. */

@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.apache.ratis.metrics.LongCounter;
-import org.apache.ratis.metrics.MetricRegistries;
-import org.apache.ratis.metrics.MetricRegistryInfo;
-import org.apache.ratis.metrics.RatisMetricRegistry;
-import org.apache.ratis.metrics.Timekeeper;
-import org.apache.ratis.util.TimeDuration;
+import dev.marmot.shaded.ratis.metrics.LongCounter;
+import dev.marmot.shaded.ratis.metrics.MetricRegistries;
+import dev.marmot.shaded.ratis.metrics.MetricRegistryInfo;
+import dev.marmot.shaded.ratis.metrics.RatisMetricRegistry;
+import dev.marmot.shaded.ratis.metrics.Timekeeper;
+import dev.marmot.shaded.ratis.util.TimeDuration;
 
 /**
  * Nobody reads the metrics of Ratis, whose histograms took a twentieth of the time of an entry.

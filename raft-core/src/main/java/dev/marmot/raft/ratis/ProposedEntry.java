@@ -1,8 +1,8 @@
 package dev.marmot.raft.ratis;
 
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.shaded.ratis.protocol.Message;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 
 /**
  * An entry on its way into the local log; remembers whether it got there. Thread-safe.
@@ -14,7 +14,7 @@ final class ProposedEntry implements Message {
   private final ByteString content;
   private volatile boolean appended;
 
-  ProposedEntry(com.google.protobuf.ByteString entry) {
+  ProposedEntry(ByteString entry) {
     content = UnsafeByteOperations.unsafeWrap(entry.toByteArray());
   }
 

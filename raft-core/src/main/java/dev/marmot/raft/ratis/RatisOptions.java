@@ -6,11 +6,11 @@ import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.RaftConfigKeys;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.util.SizeInBytes;
-import org.apache.ratis.util.TimeDuration;
+import dev.marmot.shaded.ratis.RaftConfigKeys;
+import dev.marmot.shaded.ratis.conf.RaftProperties;
+import dev.marmot.shaded.ratis.server.RaftServerConfigKeys;
+import dev.marmot.shaded.ratis.util.SizeInBytes;
+import dev.marmot.shaded.ratis.util.TimeDuration;
 
 /** Every setting of Ratis that matters, with its reason. Pure functions. */
 final class RatisOptions {

@@ -15,17 +15,17 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.GroupManagementRequest;
-import org.apache.ratis.protocol.RaftClientReply;
-import org.apache.ratis.protocol.RaftGroup;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.util.AtomicFileOutputStream;
-import org.apache.ratis.util.ExitUtils;
+import dev.marmot.shaded.ratis.protocol.ClientId;
+import dev.marmot.shaded.ratis.protocol.GroupManagementRequest;
+import dev.marmot.shaded.ratis.protocol.RaftClientReply;
+import dev.marmot.shaded.ratis.protocol.RaftGroup;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.storage.RaftStorage;
+import dev.marmot.shaded.ratis.util.AtomicFileOutputStream;
+import dev.marmot.shaded.ratis.util.ExitUtils;
 
 /** Builds and checks servers of Ratis. Stateless. */
 final class RatisServers {
@@ -41,7 +41,6 @@ final class RatisServers {
       AddressBook book)
       throws IOException {
     keepProcessAlive();
-    checkOwnFileWriter();
     RaftTransport.Port port =
         new RaftTransport.Port(
             options.identity(),
@@ -135,20 +134,6 @@ final class RatisServers {
           "cannot listen on %s port %d: %s"
               .formatted(host, port, NetworkFaults.listening("bind", host, port, e)),
           e);
-    }
-  }
-
-  /** Votes are not safe on a full disk with the one of Ratis. */
-  private static void checkOwnFileWriter() {
-    boolean own;
-    try {
-      own = AtomicFileOutputStream.keepsFileAfterFailedWrite();
-    } catch (NoSuchMethodError e) {
-      own = false;
-    }
-    if (!own) {
-      throw new IllegalStateException(
-          "cannot start: the class path has Ratis before Marmot; put Marmot's jar first");
     }
   }
 

@@ -8,7 +8,7 @@ import dev.marmot.raft.ratis.peer.Peers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
-import org.apache.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

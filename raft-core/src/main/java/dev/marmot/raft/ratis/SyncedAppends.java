@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
 
 /**

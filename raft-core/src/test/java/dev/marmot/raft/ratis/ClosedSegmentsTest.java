@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.LogId;
 import java.nio.file.Path;
-import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.server.raftlog.segmented.SegmentsInMemory;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentsInMemory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

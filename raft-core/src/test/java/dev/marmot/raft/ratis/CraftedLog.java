@@ -7,14 +7,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.MetadataProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
-import org.apache.ratis.protocol.ClientId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.MetadataProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import dev.marmot.shaded.ratis.protocol.ClientId;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
+import com.google.protobuf.ByteString;
 
 /** Writes the files of a raft log as Ratis does, with contents of the test's choice. Stateless. */
 public final class CraftedLog {

@@ -9,7 +9,7 @@ import java.io.OutputStreamWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Properties;
-import org.apache.ratis.util.AtomicFileOutputStream;
+import dev.marmot.shaded.ratis.util.AtomicFileOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,10 +41,5 @@ final class FileOfVotesTest {
       vote(file, 3);
       assertThat(file).content().contains("term=3");
     }
-  }
-
-  @Test
-  void ratisUsesTheFileWriterOfMarmot() {
-    assertThat(AtomicFileOutputStream.keepsFileAfterFailedWrite()).isTrue();
   }
 }

@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 
 /** Connects Logback to the {@link EventLog}. {@code logback.xml} creates it. Thread-safe. */
 public final class EventAppender extends AppenderBase<ILoggingEvent> {
-  private static final String RATIS = "org.apache.ratis";
+  private static final String RATIS = "dev.marmot.shaded.ratis";
 
   @Override
   public void start() {

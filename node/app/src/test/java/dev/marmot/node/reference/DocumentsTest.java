@@ -22,6 +22,7 @@ class DocumentsTest {
   private static final Path PROTOCOL = Path.of("docs/internals/protocol.md");
   private static final Path ROW = Path.of("docs/internals/row.md");
   private static final Path ARCHITECTURE = Path.of("docs/internals/architecture.md");
+  private static final Path RATIS = Path.of("docs/decisions/0003-ratis.md");
   private static final Path MAP = Path.of("docs/README.md");
 
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
@@ -123,13 +124,25 @@ class DocumentsTest {
     Set<String> packages =
         SourceTree.mainTypes().stream()
             .map(file -> file.resolveSibling("").toString().replace('/', '.'))
-            .filter(name -> name.contains(".java.dev.marmot."))
+            .filter(name -> name.contains(".java.dev.marmot.") && !name.contains(".shaded."))
             .map(name -> name.replaceFirst(".*\\.java\\.dev\\.marmot\\.", ""))
             .collect(Collectors.toSet());
     packages.add("proto.v1");
     assertThat(Set.copyOf(found(NAMED_PACKAGE, SourceTree.read(ARCHITECTURE))))
         .as("packages in %s", ARCHITECTURE)
         .containsExactlyInAnyOrderElementsOf(packages);
+  }
+
+  @Test
+  void everyPatchOfRatis_isListed() {
+    assertThat(found(Pattern.compile("(?m)^\\| `(\\w+)` \\|"), SourceTree.read(RATIS)))
+        .as("patches in %s", RATIS)
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(
+            SourceTree.mainTypes().stream()
+                .filter(file -> file.toString().contains("/shaded/ratis/"))
+                .map(SourceTree::simpleName)
+                .toList());
   }
 
   private static List<Path> documents() {

@@ -3,9 +3,9 @@ package dev.marmot.raft.ratis.disk;
 import dev.marmot.proto.v1.LogFloor;
 import dev.marmot.raft.Floor;
 import java.util.List;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.FileInfo;
-import org.apache.ratis.statemachine.SnapshotInfo;
+import dev.marmot.shaded.ratis.server.protocol.TermIndex;
+import dev.marmot.shaded.ratis.server.storage.FileInfo;
+import dev.marmot.shaded.ratis.statemachine.SnapshotInfo;
 
 /**
  * The floor of a log copy in the words of Raft. Immutable.

@@ -3,7 +3,7 @@ package dev.marmot.raft.ratis.disk;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.raft.ratis.MemberCalls;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 
 /** The bytes that an entry of a Raft log carries. Stateless. */
 public final class EntryBytes {

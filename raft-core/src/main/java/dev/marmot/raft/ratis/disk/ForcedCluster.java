@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 
 /**
  * Makes a cluster of one node out of a node of a cluster whose majority is lost. Works on a raft

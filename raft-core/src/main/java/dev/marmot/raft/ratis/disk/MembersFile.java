@@ -7,12 +7,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.ProtoUtils;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.server.protocol.TermIndex;
+import dev.marmot.shaded.ratis.util.ProtoUtils;
 
 /**
  * The file in which Ratis keeps the members of a log. Immutable.

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import org.apache.ratis.server.raftlog.segmented.LogSegment;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
-import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
-import org.apache.ratis.util.SizeInBytes;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegment;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegmentPath;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
+import com.google.protobuf.CodedOutputStream;
+import dev.marmot.shaded.ratis.util.SizeInBytes;
 
 /** A raft log on disk that nobody has open: all of its entries, committed or not. Confined. */
 final class OfflineLog {

@@ -5,10 +5,10 @@ import dev.marmot.raft.Retention;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.protocol.TermIndex;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.protocol.TermIndex;
 
 /**
  * A node that is alone in its logs. Nobody else has to agree when it writes there who its members

@@ -1,8 +1,8 @@
 package dev.marmot.raft.ratis.rpc;
 
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.leader.LogAppender;
+import dev.marmot.shaded.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
+import dev.marmot.shaded.ratis.server.leader.LogAppender;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -15,22 +15,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
-import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
-import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 
 /**
- * One kind of message between members, as a call between nodes. Ratis has a protobuf of its own, so
- * the bytes pass from one into the other. Immutable.
+ * One kind of message between members, as a call between nodes. Immutable.
  *
  * @param name on the wire
  * @param header says who sent a request
@@ -118,7 +117,7 @@ record RaftMethod<Q extends MessageLite, R extends MessageLite>(
   private static <T> T read(Parser<T> parser, ByteString body) {
     try {
       CodedInputStream message =
-          org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWrap(
+          UnsafeByteOperations.unsafeWrap(
                   body.toByteArray())
               .newCodedInput();
       message.enableAliasing(true); // entries are windows on the message, not copies

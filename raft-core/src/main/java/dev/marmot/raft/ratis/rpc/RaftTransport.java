@@ -6,17 +6,17 @@ import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.rpc.RpcType;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerRpc;
-import org.apache.ratis.server.ServerFactory;
-import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.leader.LeaderState;
-import org.apache.ratis.server.leader.LogAppender;
+import dev.marmot.shaded.ratis.conf.Parameters;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.rpc.RpcType;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.RaftServerRpc;
+import dev.marmot.shaded.ratis.server.ServerFactory;
+import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
+import dev.marmot.shaded.ratis.server.leader.LeaderState;
+import dev.marmot.shaded.ratis.server.leader.LogAppender;
 
 /** Names this transport to Ratis, which makes it by its name. Stateless. */
 public final class RaftTransport implements RpcType {

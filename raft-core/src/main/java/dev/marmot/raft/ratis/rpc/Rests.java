@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.impl.FollowerElection;
-import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.util.Timestamp;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.impl.FollowerElection;
+import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
+import dev.marmot.shaded.ratis.util.Timestamp;
 
 /**
  * One beat of the logs in which nothing happens: one small message to each node stands for the

@@ -1,13 +1,13 @@
-package org.apache.ratis.server.impl;
+package dev.marmot.shaded.ratis.server.impl;
 
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.server.RaftServer;
 
 /**
  * The pool on which Ratis (3.3.0) finishes each message of a leader. For heartbeats that costs a

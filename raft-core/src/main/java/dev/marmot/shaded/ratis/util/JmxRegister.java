@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import java.util.function.Supplier;
 import javax.management.JMException;

@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import dev.marmot.raft.JobThread;
 import java.util.concurrent.Executor;

@@ -1,8 +1,8 @@
-package org.apache.ratis.server.impl;
+package dev.marmot.shaded.ratis.server.impl;
 
 import java.util.function.Predicate;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.RaftServer;
 
 /**
  * Decides when a follower stands for election, beside Ratis' own timer. In a package of Ratis

@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

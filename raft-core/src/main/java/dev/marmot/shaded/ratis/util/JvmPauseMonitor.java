@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
@@ -6,7 +6,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.util.function.CheckedConsumer;
+import dev.marmot.shaded.ratis.util.function.CheckedConsumer;
 
 /**
  * Takes the place of the class of this name in Ratis 3.3.0, which tells the server for how long the

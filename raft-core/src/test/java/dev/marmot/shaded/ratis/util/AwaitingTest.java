@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,8 @@
-package org.apache.ratis.server.raftlog.segmented;
+package dev.marmot.shaded.ratis.server.raftlog.segmented;
 
 import java.util.HashSet;
 import java.util.Set;
-import org.apache.ratis.server.raftlog.RaftLog;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 
 /** What Ratis holds of a log. Stateless. */
 public final class SegmentsInMemory {

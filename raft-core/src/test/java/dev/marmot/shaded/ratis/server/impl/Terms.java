@@ -1,8 +1,8 @@
-package org.apache.ratis.server.impl;
+package dev.marmot.shaded.ratis.server.impl;
 
 import java.util.List;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.leader.LogAppender;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.leader.LogAppender;
 
 /** Reaches what Ratis keeps to its package. Stateless. */
 public final class Terms {

@@ -1,4 +1,4 @@
-package org.apache.ratis.util;
+package dev.marmot.shaded.ratis.util;
 
 import java.io.File;
 import java.io.FilterOutputStream;
@@ -17,7 +17,7 @@ import java.nio.file.StandardOpenOption;
  * <p>Ratis' own class replaces the file when it is closed, also after a write that failed: on a
  * full disk an empty file took the place of the last vote. Nor does it sync the directory, so that
  * a vote that was given could be gone after a power loss, and be given again. Ratis has no other
- * place where this could be mended. {@code RatisServers} refuses to start with the wrong one.
+ * place where this could be mended.
  */
 public final class AtomicFileOutputStream extends FilterOutputStream {
   public static final String TMP_EXTENSION = ".tmp";
@@ -54,11 +54,6 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
   /** Where the content of a file is written first. */
   public static File getTemporaryFile(File file) {
     return new File(file.getParentFile(), file.getName() + TMP_EXTENSION);
-  }
-
-  /** Only this class has it: whoever calls it finds out whether Ratis uses this one. */
-  public static boolean keepsFileAfterFailedWrite() {
-    return true;
   }
 
   @Override
