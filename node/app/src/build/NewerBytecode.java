@@ -11,8 +11,9 @@ import org.objectweb.asm.Opcodes;
 
 /**
  * A step of the build: writes the classes of a jar into a folder, in the format of Java 8 and
- * otherwise unchanged. picocli has that of Java 5, which Java leaves out of its archives of classes;
- * Java 25.0.3 even crashes when it makes an AOT cache of a program that has lambdas with such types.
+ * otherwise unchanged. picocli has that of Java 5, which Java leaves out of its archives of
+ * classes; Java 25.0.3 even crashes when it makes an AOT cache of a program that has lambdas with
+ * such types.
  */
 final class NewerBytecode {
   private NewerBytecode() {}

@@ -43,7 +43,8 @@ final class CasesTableTest {
 
   private static Map<String, String> testSources() throws IOException {
     Map<String, String> sources = new HashMap<>();
-    for (String module : List.of("raft-core", "sqlite-cdc", "node/engine", "node/server", "node/app")) {
+    for (String module :
+        List.of("raft-core", "sqlite-cdc", "node/engine", "node/server", "node/app")) {
       try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src/test/java"))) {
         for (Path file : files.filter(f -> f.toString().endsWith(".java")).toList()) {
           String name = file.getFileName().toString().replace(".java", "");

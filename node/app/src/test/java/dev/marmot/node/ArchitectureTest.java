@@ -5,12 +5,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.replication.Replicator;
-import dev.marmot.node.cli.Main;
 import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.marmot.node.cli.Main;
+import dev.marmot.node.replication.Replicator;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.RowKey;
 import java.net.URL;

@@ -1,5 +1,8 @@
 package dev.marmot.raft.ratis;
 
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLogIndex;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -8,9 +11,6 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLogIndex;
-import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLog;
 
 /**
  * Lets Ratis forget what it has read of the closed segments of a log. Immutable.

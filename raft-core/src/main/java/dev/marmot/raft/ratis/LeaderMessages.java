@@ -3,9 +3,6 @@ package dev.marmot.raft.ratis;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
-import java.io.IOException;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
@@ -14,6 +11,9 @@ import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.RaftServer;
 import dev.marmot.shaded.ratis.server.impl.ServerPool;
 import dev.marmot.shaded.ratis.util.ProtoUtils;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Takes what leaders send before Ratis does: corrects what Ratis would take wrongly, notes how far

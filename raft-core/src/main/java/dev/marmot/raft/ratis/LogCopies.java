@@ -6,6 +6,8 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.Retention;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.Peers;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.server.RaftServer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -14,8 +16,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import dev.marmot.shaded.ratis.protocol.RaftGroupId;
-import dev.marmot.shaded.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /** All log copies of this node, and the part of Ratis that serves each. Thread-safe. */

@@ -8,10 +8,6 @@ import dev.marmot.raft.ratis.disk.CopyStart;
 import dev.marmot.raft.ratis.disk.EntryBytes;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RoleInfoProto;
@@ -27,6 +23,10 @@ import dev.marmot.shaded.ratis.statemachine.SnapshotInfo;
 import dev.marmot.shaded.ratis.statemachine.TransactionContext;
 import dev.marmot.shaded.ratis.statemachine.impl.BaseStateMachine;
 import dev.marmot.shaded.ratis.util.LifeCycle;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**

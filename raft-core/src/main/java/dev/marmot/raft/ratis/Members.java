@@ -6,6 +6,11 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.AddressBook;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.RaftConfiguration;
+import dev.marmot.shaded.ratis.server.RaftServer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -16,11 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
-import dev.marmot.shaded.ratis.protocol.RaftPeer;
-import dev.marmot.shaded.ratis.protocol.RaftPeerId;
-import dev.marmot.shaded.ratis.server.RaftConfiguration;
-import dev.marmot.shaded.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /** Who takes part in which log, as this node's copies know it. Thread-safe. */

@@ -18,6 +18,7 @@ import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.ratis.disk.StateFile;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.Peers;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,17 +1,17 @@
 package dev.marmot.raft.ratis;
 
-import java.util.Collection;
-import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import dev.marmot.shaded.ratis.metrics.LongCounter;
 import dev.marmot.shaded.ratis.metrics.MetricRegistries;
 import dev.marmot.shaded.ratis.metrics.MetricRegistryInfo;
 import dev.marmot.shaded.ratis.metrics.RatisMetricRegistry;
 import dev.marmot.shaded.ratis.metrics.Timekeeper;
 import dev.marmot.shaded.ratis.util.TimeDuration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Nobody reads the metrics of Ratis, whose histograms took a twentieth of the time of an entry.

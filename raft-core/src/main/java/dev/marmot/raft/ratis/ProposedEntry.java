@@ -1,8 +1,8 @@
 package dev.marmot.raft.ratis;
 
-import dev.marmot.shaded.ratis.protocol.Message;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.shaded.ratis.protocol.Message;
 
 /**
  * An entry on its way into the local log; remembers whether it got there. Thread-safe.

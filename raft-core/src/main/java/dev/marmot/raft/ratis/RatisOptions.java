@@ -2,15 +2,15 @@ package dev.marmot.raft.ratis;
 
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
-import java.io.File;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import dev.marmot.shaded.ratis.RaftConfigKeys;
 import dev.marmot.shaded.ratis.conf.RaftProperties;
 import dev.marmot.shaded.ratis.server.RaftServerConfigKeys;
 import dev.marmot.shaded.ratis.util.SizeInBytes;
 import dev.marmot.shaded.ratis.util.TimeDuration;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** Every setting of Ratis that matters, with its reason. Pure functions. */
 final class RatisOptions {

@@ -7,14 +7,6 @@ import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.util.Collection;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletionException;
 import dev.marmot.shaded.ratis.protocol.ClientId;
 import dev.marmot.shaded.ratis.protocol.GroupManagementRequest;
 import dev.marmot.shaded.ratis.protocol.RaftClientReply;
@@ -24,8 +16,15 @@ import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.RaftServer;
 import dev.marmot.shaded.ratis.server.storage.RaftStorage;
-import dev.marmot.shaded.ratis.util.AtomicFileOutputStream;
 import dev.marmot.shaded.ratis.util.ExitUtils;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
 
 /** Builds and checks servers of Ratis. Stateless. */
 final class RatisServers {

@@ -5,6 +5,9 @@ import dev.marmot.proto.v1.LeadingRequest;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.disk.RaftDirectory;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -12,9 +15,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
-import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
-import dev.marmot.shaded.ratis.server.RaftServer;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**

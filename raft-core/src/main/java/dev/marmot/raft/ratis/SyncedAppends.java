@@ -1,6 +1,9 @@
 package dev.marmot.raft.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -8,9 +11,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.LogId;
-import java.nio.file.Path;
 import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentsInMemory;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

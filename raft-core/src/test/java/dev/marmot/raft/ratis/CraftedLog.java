@@ -1,12 +1,8 @@
 package dev.marmot.raft.ratis;
 
+import com.google.protobuf.ByteString;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.ratis.disk.RaftNames;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.MetadataProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -14,7 +10,11 @@ import dev.marmot.shaded.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import dev.marmot.shaded.ratis.protocol.ClientId;
 import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
-import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 
 /** Writes the files of a raft log as Ratis does, with contents of the test's choice. Stateless. */
 public final class CraftedLog {

@@ -19,6 +19,7 @@ import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.Retention;
 import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.RaftNames;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -38,7 +39,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import dev.marmot.shaded.ratis.protocol.RaftPeer;
 
 /** Nodes in this JVM with real logs on disk, on loopback. Confined to the test thread. */
 final class TestCluster implements AutoCloseable {

@@ -29,7 +29,9 @@ public final class EventAppender extends AppenderBase<ILoggingEvent> {
     boolean debug = name.equals("DEBUG");
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(debug ? Level.INFO : Level.WARN);
     loggers.getLogger(RATIS).setLevel(debug ? Level.INFO : Level.ERROR);
-    loggers.getLogger(RATIS + ".server.RaftServer$Division").setLevel(debug ? Level.INFO : Level.OFF);
+    loggers
+        .getLogger(RATIS + ".server.RaftServer$Division")
+        .setLevel(debug ? Level.INFO : Level.OFF);
   }
 
   @Override

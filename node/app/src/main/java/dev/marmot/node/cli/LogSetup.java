@@ -1,8 +1,8 @@
 package dev.marmot.node.cli;
 
-import org.slf4j.LoggerFactory;
 import dev.marmot.node.events.EventLog;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /** How a node logs. Stateless. */
 final class LogSetup {

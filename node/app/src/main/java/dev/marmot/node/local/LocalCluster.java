@@ -1,7 +1,7 @@
 package dev.marmot.node.local;
 
-import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.trust.CertificateFolder;
 import dev.marmot.raft.NodeId;

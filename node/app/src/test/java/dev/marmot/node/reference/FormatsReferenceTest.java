@@ -52,7 +52,8 @@ class FormatsReferenceTest {
   void filesOfTheDirectory_areListed() {
     Path source =
         Path.of(
-            "node/server/src/main/java", NodeDirectory.class.getName().replace('.', '/').concat(".java"));
+            "node/server/src/main/java",
+            NodeDirectory.class.getName().replace('.', '/').concat(".java"));
     List<String> names =
         RESOLVED
             .matcher(SourceTree.read(source))

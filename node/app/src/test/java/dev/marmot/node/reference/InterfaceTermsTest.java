@@ -23,7 +23,8 @@ class InterfaceTermsTest {
   @Test
   void webUi() {
     assertStandardTerms(
-        "node/server/src/main/resources/pane/app.js", "(?:\"[^\" \\n]*\"|(\"[^\"\\n]*\"|`[^`\\n]*`))");
+        "node/server/src/main/resources/pane/app.js",
+        "(?:\"[^\" \\n]*\"|(\"[^\"\\n]*\"|`[^`\\n]*`))");
   }
 
   @Test

@@ -1,11 +1,11 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.order.KnownLives;
-import dev.marmot.node.replication.order.StartNumber;
-import dev.marmot.node.replication.order.Starts;
 import dev.marmot.node.replication.order.EpochHistory;
+import dev.marmot.node.replication.order.KnownLives;
 import dev.marmot.node.replication.order.OlderCopyCheck;
 import dev.marmot.node.replication.order.OlderCopyException;
+import dev.marmot.node.replication.order.StartNumber;
+import dev.marmot.node.replication.order.Starts;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.sqlite.ReplicaState;

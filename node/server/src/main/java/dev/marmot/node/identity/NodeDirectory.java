@@ -1,10 +1,10 @@
 package dev.marmot.node.identity;
 
-import dev.marmot.node.replication.order.Starts;
-import dev.marmot.node.replication.order.StartNumber;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.EpochHistory;
+import dev.marmot.node.replication.order.StartNumber;
+import dev.marmot.node.replication.order.Starts;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;

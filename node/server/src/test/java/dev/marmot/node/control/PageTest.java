@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
-import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.config.NodeConfig.PaneConfig;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;

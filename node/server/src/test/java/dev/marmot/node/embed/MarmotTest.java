@@ -3,8 +3,8 @@ package dev.marmot.node.embed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.control.ControlException;
 import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.control.ControlException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

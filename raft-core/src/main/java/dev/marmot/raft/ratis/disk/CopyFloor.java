@@ -5,6 +5,8 @@ import dev.marmot.proto.v1.LogFloor;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.Retention;
 import dev.marmot.raft.file.DurableFile;
+import dev.marmot.shaded.ratis.server.protocol.TermIndex;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,8 +15,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import dev.marmot.shaded.ratis.server.protocol.TermIndex;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**

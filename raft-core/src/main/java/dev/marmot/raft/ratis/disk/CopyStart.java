@@ -2,10 +2,10 @@ package dev.marmot.raft.ratis.disk;
 
 import dev.marmot.proto.v1.LogFloor;
 import dev.marmot.raft.Floor;
-import java.util.List;
 import dev.marmot.shaded.ratis.server.protocol.TermIndex;
 import dev.marmot.shaded.ratis.server.storage.FileInfo;
 import dev.marmot.shaded.ratis.statemachine.SnapshotInfo;
+import java.util.List;
 
 /**
  * The floor of a log copy in the words of Raft. Immutable.

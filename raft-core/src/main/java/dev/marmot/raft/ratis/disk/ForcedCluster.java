@@ -6,6 +6,8 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.Retention;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,8 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import dev.marmot.shaded.ratis.protocol.RaftPeer;
-import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 
 /**
  * Makes a cluster of one node out of a node of a cluster whose majority is lost. Works on a raft

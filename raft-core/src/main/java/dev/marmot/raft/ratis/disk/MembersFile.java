@@ -1,18 +1,18 @@
 package dev.marmot.raft.ratis.disk;
 
 import dev.marmot.raft.file.DurableFile;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
 import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import dev.marmot.shaded.ratis.server.protocol.TermIndex;
 import dev.marmot.shaded.ratis.util.ProtoUtils;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * The file in which Ratis keeps the members of a log. Immutable.

@@ -1,6 +1,14 @@
 package dev.marmot.raft.ratis.disk;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegment;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegmentPath;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
+import dev.marmot.shaded.ratis.util.SizeInBytes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -14,14 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
-import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
-import dev.marmot.shaded.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegment;
-import dev.marmot.shaded.ratis.server.raftlog.segmented.LogSegmentPath;
-import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
-import com.google.protobuf.CodedOutputStream;
-import dev.marmot.shaded.ratis.util.SizeInBytes;
 
 /** A raft log on disk that nobody has open: all of its entries, committed or not. Confined. */
 final class OfflineLog {

@@ -2,13 +2,13 @@ package dev.marmot.raft.ratis.disk;
 
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Retention;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.Optional;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
 import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.protocol.TermIndex;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * A node that is alone in its logs. Nobody else has to agree when it writes there who its members

@@ -5,6 +5,11 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftOptions;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
+import dev.marmot.shaded.ratis.server.protocol.TermIndex;
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -22,11 +27,6 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import dev.marmot.shaded.ratis.protocol.RaftGroupId;
-import dev.marmot.shaded.ratis.protocol.RaftPeer;
-import dev.marmot.shaded.ratis.protocol.RaftPeerId;
-import dev.marmot.shaded.ratis.server.protocol.TermIndex;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 
 /**
  * The directory of the raft logs: one owner at a time, and complete for Ratis. Confined to the

@@ -3,6 +3,9 @@ package dev.marmot.raft.ratis.disk;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.protocol.RaftPeer;
+import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,9 +15,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import dev.marmot.shaded.ratis.protocol.RaftGroupId;
-import dev.marmot.shaded.ratis.protocol.RaftPeer;
-import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**

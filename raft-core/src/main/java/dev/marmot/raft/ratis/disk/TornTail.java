@@ -1,5 +1,7 @@
 package dev.marmot.raft.ratis.disk;
 
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
+import dev.marmot.shaded.ratis.util.PureJavaCrc32C;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,8 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
-import dev.marmot.shaded.ratis.util.PureJavaCrc32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,20 +1,15 @@
 package dev.marmot.raft.ratis.rpc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.raft.Audience;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.PeerService;
-import java.io.IOException;
-import java.net.ProtocolException;
-import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -24,9 +19,14 @@ import dev.marmot.shaded.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /**
  * One kind of message between members, as a call between nodes. Immutable.
@@ -117,9 +117,7 @@ record RaftMethod<Q extends MessageLite, R extends MessageLite>(
   private static <T> T read(Parser<T> parser, ByteString body) {
     try {
       CodedInputStream message =
-          UnsafeByteOperations.unsafeWrap(
-                  body.toByteArray())
-              .newCodedInput();
+          UnsafeByteOperations.unsafeWrap(body.toByteArray()).newCodedInput();
       message.enableAliasing(true); // entries are windows on the message, not copies
       return parser.parseFrom(message);
     } catch (IOException e) {

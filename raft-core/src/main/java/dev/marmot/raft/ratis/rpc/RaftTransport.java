@@ -4,8 +4,6 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.ratis.peer.AddressBook;
 import dev.marmot.raft.ratis.peer.PeerService;
-import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
 import dev.marmot.shaded.ratis.conf.Parameters;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -17,6 +15,8 @@ import dev.marmot.shaded.ratis.server.ServerFactory;
 import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
 import dev.marmot.shaded.ratis.server.leader.LeaderState;
 import dev.marmot.shaded.ratis.server.leader.LogAppender;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 
 /** Names this transport to Ratis, which makes it by its name. Stateless. */
 public final class RaftTransport implements RpcType {

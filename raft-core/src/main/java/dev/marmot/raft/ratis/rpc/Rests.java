@@ -8,6 +8,11 @@ import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.PeerService;
+import dev.marmot.shaded.ratis.protocol.RaftGroupId;
+import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.impl.FollowerElection;
+import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
+import dev.marmot.shaded.ratis.util.Timestamp;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,11 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import dev.marmot.shaded.ratis.protocol.RaftGroupId;
-import dev.marmot.shaded.ratis.server.RaftServer;
-import dev.marmot.shaded.ratis.server.impl.FollowerElection;
-import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
-import dev.marmot.shaded.ratis.util.Timestamp;
 
 /**
  * One beat of the logs in which nothing happens: one small message to each node stands for the

@@ -1,7 +1,7 @@
 package dev.marmot.raft.ratis.rpc;
 
-import java.io.IOException;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import java.io.IOException;
 
 /**
  * Keeps the term of one log from changing while entries are put into it. Thread-safe.

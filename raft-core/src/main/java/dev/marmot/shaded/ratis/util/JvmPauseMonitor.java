@@ -1,12 +1,12 @@
 package dev.marmot.shaded.ratis.util;
 
 import dev.marmot.raft.JobThread;
+import dev.marmot.shaded.ratis.util.function.CheckedConsumer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import dev.marmot.shaded.ratis.util.function.CheckedConsumer;
 
 /**
  * Takes the place of the class of this name in Ratis 3.3.0, which tells the server for how long the

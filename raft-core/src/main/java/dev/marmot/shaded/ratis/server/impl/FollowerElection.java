@@ -1,8 +1,8 @@
 package dev.marmot.shaded.ratis.server.impl;
 
-import java.util.function.Predicate;
 import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.RaftServer;
+import java.util.function.Predicate;
 
 /**
  * Decides when a follower stands for election, beside Ratis' own timer. In a package of Ratis

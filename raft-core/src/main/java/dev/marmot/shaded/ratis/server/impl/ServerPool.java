@@ -1,13 +1,13 @@
 package dev.marmot.shaded.ratis.server.impl;
 
 import dev.marmot.raft.JobThread;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import dev.marmot.shaded.ratis.server.RaftServer;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
-import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import dev.marmot.shaded.ratis.server.RaftServer;
 
 /**
  * The pool on which Ratis (3.3.0) finishes each message of a leader. For heartbeats that costs a

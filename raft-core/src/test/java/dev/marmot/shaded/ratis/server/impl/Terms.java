@@ -1,8 +1,8 @@
 package dev.marmot.shaded.ratis.server.impl;
 
-import java.util.List;
 import dev.marmot.shaded.ratis.server.RaftServer;
 import dev.marmot.shaded.ratis.server.leader.LogAppender;
+import java.util.List;
 
 /** Reaches what Ratis keeps to its package. Stateless. */
 public final class Terms {

@@ -1,8 +1,8 @@
 package dev.marmot.shaded.ratis.server.raftlog.segmented;
 
+import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import java.util.HashSet;
 import java.util.Set;
-import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 
 /** What Ratis holds of a log. Stateless. */
 public final class SegmentsInMemory {
