@@ -1,8 +1,8 @@
 package dev.marmot.node.local;
 
 import dev.marmot.node.config.Address;
-import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.control.PaneClient;
 import java.io.File;
 import java.io.IOException;

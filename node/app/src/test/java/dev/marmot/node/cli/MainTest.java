@@ -13,6 +13,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.FakeControlPlane;
 import dev.marmot.node.control.PaneServer;
+import dev.marmot.node.start.Version;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RemovedException;
 import java.io.IOException;
@@ -197,7 +198,7 @@ class MainTest {
     assertThat(marmot("help", "run")).isZero();
     assertThat(out.toString()).contains("--bootstrap");
     assertThat(marmot("-V")).isZero();
-    assertThat(out.toString()).contains("marmot development");
+    assertThat(out.toString()).contains("marmot " + Version.current());
   }
 
   @Test
