@@ -170,7 +170,7 @@ public final class BookkeepingMemory {
   }
 
   /** Whether all tables exist that a {@link SetBackCheck} reads. */
-  private static boolean hasTables(Connection connection) throws SQLException {
+  public static boolean hasTables(Connection connection) throws SQLException {
     return Bookkeeping.missing(connection) == 0 && OwnTable.CHANGE_LOG.exists(connection);
   }
 

@@ -17,6 +17,7 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaGate;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.TriggerMarker;
 import dev.marmot.sqlite.keys.KeyReservation;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.security.SecureRandom;
@@ -237,8 +238,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
     adopting = true;
     try {
-      boolean viewsOnly = Objects.requireNonNull(quiet).extent() == Extent.VIEWS_ONLY;
-      if (viewsOnly ? !adopt(now::equals) : !hook(waiting) || !adopt(header -> true)) {
+      boolean hooked =
+          Objects.requireNonNull(quiet).extent() == Extent.VIEWS_ONLY || hasAllTriggers();
+      if (hooked ? !adopt(now::equals) : !hook(waiting) || !adopt(header -> true)) {
         return false;
       }
     } finally {
@@ -282,6 +284,13 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     return Counterparts.unfinished(known.schema(), now.tables(), former, connection)
         ? Extent.UNFINISHED_REBUILD
         : Extent.TABLES;
+  }
+
+  /** As after {@code ADD COLUMN}. No write transaction has to wait for its turn then. */
+  private boolean hasAllTriggers() throws SQLException {
+    return BookkeepingMemory.hasTables(connection)
+        && TriggerMarker.recreated(connection).isEmpty()
+        && hooks.current(connection, hooks.read(connection).schema());
   }
 
   /** From here on all writes are logged; false while the application has the lock, or migrates. */
