@@ -6,6 +6,7 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
@@ -91,6 +92,14 @@ public final class ChangeLog implements AutoCloseable {
         .orElseThrow();
   }
 
+  /** Adds a row that names no table, so that capture has something to send. */
+  public static void addEmptyRow(Connection connection) throws SQLException {
+    Statements.execute(
+        connection,
+        "INSERT INTO main.__marmot_change_log(mark,tbl) VALUES(%s,%d)"
+            .formatted(HookSql.MARK, Hooks.NO_TABLE));
+  }
+
   /** Moves the rows that were held back to the end of the log, to be looked at again. */
   public static void logAgain(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
@@ -125,8 +134,8 @@ public final class ChangeLog implements AutoCloseable {
                 .collect(
                     Collectors.joining(
                         "",
-                        "INSERT INTO main.__marmot_change_log(tbl%s) VALUES(%d"
-                            .formatted(columns, table),
+                        "INSERT INTO main.__marmot_change_log(mark,tbl%s) VALUES(%s,%d"
+                            .formatted(columns, HookSql.MARK, table),
                         ")")));
   }
 
@@ -173,8 +182,8 @@ public final class ChangeLog implements AutoCloseable {
   /** The statement that logs keys of the log again, under what becomes of their table's number. */
   private static String copying(Connection connection, String table, String rows)
       throws SQLException {
-    return "INSERT INTO main.__marmot_change_log(tbl,%1$s) SELECT %2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
-        .formatted(keyColumns(connection), table, rows);
+    return "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %4$s,%2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
+        .formatted(keyColumns(connection), table, rows, HookSql.MARK);
   }
 
   /** Whether a part of the key is too large to be kept, and so was read as NULL. */

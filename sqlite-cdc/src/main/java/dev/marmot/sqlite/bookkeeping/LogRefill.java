@@ -38,8 +38,12 @@ final class LogRefill {
     Statements.execute(connection, "DELETE FROM main.__marmot_held_back");
     Statements.execute(
         connection,
-        "INSERT INTO main.%s(seq,tbl) VALUES(%d,%d)"
-            .formatted(LOG, Math.max(offset, ChangeLog.newest(connection)) + 1, Hooks.NO_TABLE));
+        "INSERT INTO main.%s(seq,mark,tbl) VALUES(%d,%s,%d)"
+            .formatted(
+                LOG,
+                Math.max(offset, ChangeLog.newest(connection)) + 1,
+                HookSql.MARK,
+                Hooks.NO_TABLE));
     for (TableSchema table : new SchemaReader().read(connection).tables().values()) {
       if (table.id() > 0) {
         Statements.execute(connection, HookSql.logAllKeys(table));

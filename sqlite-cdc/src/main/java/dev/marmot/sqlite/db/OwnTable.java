@@ -9,13 +9,14 @@ import java.util.Set;
 /**
  * The tables that Marmot keeps in the application's file; they are defined here and nowhere else.
  *
- * <p>They use no new syntax: the application's SQLite library, however old, parses them. {@code
- * tbl} is a table's name in lower case (ASCII), or its number where it is an integer; {@code k} is
- * a key in canonical form.
+ * <p>Every column has a type and no default, because ORMs parse these texts with parsers of their
+ * own. {@code BLOB} also stands for a value of any type: SQLite converts nothing in such a column.
+ * {@code tbl} is a table's name in lower case (ASCII), or its number where it is an integer; {@code
+ * k} is a key in canonical form.
  */
 public enum OwnTable {
   /** Values that were kept under a name: identities, numbers of starts, the journal mode before. */
-  META("key TEXT PRIMARY KEY, value"),
+  META("key TEXT PRIMARY KEY, value BLOB"),
 
   /** Position in the order log, and what it is the position of. One row. */
   STATE(
@@ -86,13 +87,13 @@ public enum OwnTable {
    * IGNORE in the application's statement would skip a row silently. {@code mark} is drawn for each
    * row: it tells a copy of the file that was filled up again from what the file was.
    */
-  CHANGE_LOG("seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER DEFAULT (random()>>32), k0, k1"),
+  CHANGE_LOG("seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER, k0 BLOB, k1 BLOB"),
 
   /** Holds a row while Marmot itself writes, so that the hooks log nothing. */
-  GUARD("x"),
+  GUARD("x BLOB"),
 
   /** Keys that a statement may be about to replace. */
-  NOTE("tbl INTEGER, k0, k1"),
+  NOTE("tbl INTEGER, k0 BLOB, k1 BLOB"),
 
   /** The next number for a table. */
   HOOKS("next_id INTEGER");

@@ -2,10 +2,8 @@ package dev.marmot.sqlite.hooks;
 
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +35,9 @@ public final class HookSql {
   /** Taken from the number of an inserted row whose declared key SQLite chose. */
   public static final long NUMBERED = RESENT;
 
+  /** The expression for the {@code mark} of a new row of the change log. */
+  public static final String MARK = "random()>>32";
+
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
   private static final String ROW = "__marmot_row";
@@ -64,7 +65,7 @@ public final class HookSql {
 
   private HookSql(TableSchema table) {
     this.table = table;
-    this.key = keyParts(table);
+    this.key = KeyPart.of(table);
     this.hidesRow = Set.of("new", "old").contains(Sql.fold(table.name()));
     this.columns =
         IntStream.range(0, key.size()).mapToObj(i -> ",k" + i).collect(Collectors.joining());
@@ -92,8 +93,8 @@ public final class HookSql {
   /** Logs the key of every row of the table. */
   public static String logAllKeys(TableSchema table) {
     HookSql sql = new HookSql(table);
-    return "INSERT INTO %s(tbl%s) SELECT %d%s FROM %s"
-        .formatted(LOG, sql.columns, RESENT + table.id(), sql.key(""), sql.quotedTable());
+    return "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s FROM %s"
+        .formatted(LOG, sql.columns, MARK, RESENT + table.id(), sql.key(""), sql.quotedTable());
   }
 
   /** Number of key columns that the change log needs for this table. */
@@ -110,8 +111,8 @@ public final class HookSql {
     String inserted = table.movable() ? numberOfInserted() : String.valueOf(-table.id());
     trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
     String moved =
-        "INSERT INTO %s(tbl%s) SELECT %d%s WHERE %s"
-            .formatted(LOG, columns, table.id(), key("OLD."), differs("OLD.", "NEW."));
+        "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s WHERE %s"
+            .formatted(LOG, columns, MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
     String number = String.valueOf(table.id());
     trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
     trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(number, "OLD.")));
@@ -155,13 +156,25 @@ public final class HookSql {
             .map(Sql::quote)
             .toList();
     trigger(
-        "q" + number + "i", "BEFORE INSERT", UNGUARDED, List.of(note(collides, given, List.of())));
+        "q" + number + "i",
+        "BEFORE INSERT",
+        UNGUARDED,
+        List.of(probe(index, collides, given, List.of())));
     List<String> old = key.stream().map(KeyPart::sql).toList();
     trigger(
         "q" + number + "u",
         "BEFORE UPDATE" + updateOf(index),
         UNGUARDED,
-        List.of(note(collides + " AND (" + isAnother() + ")", given, old)));
+        List.of(probe(index, collides + " AND (" + isAnother() + ")", given, old)));
+  }
+
+  /** The columns of a UNIQUE constraint, unlike those of an index, can never be dropped. */
+  private String probe(UniqueIndex index, String collides, List<String> given, List<String> old) {
+    if (index.name().startsWith("sqlite_autoindex_") || given.isEmpty()) {
+      return note(collides, given, old);
+    }
+    return noteFound(
+        DroppableColumns.around(keyLookups(collides, given, old), given, quotedTable(), index));
   }
 
   /**
@@ -209,14 +222,13 @@ public final class HookSql {
 
   /** An explicit rowid displaces too where the rowid is not the key; it seldom is explicit. */
   private void rowidProbes(String rowid) {
-    String collides = stored() + rowid + "=" + row("NEW.", rowid);
+    String collides = rowid + "=" + row("NEW.", rowid);
     List<String> given = List.of(rowid);
     String when = "WHEN %s AND NOT EXISTS(SELECT 1 FROM " + GUARD + ")";
     trigger(
         "ri",
         "BEFORE INSERT",
-        when.formatted(
-            "EXISTS(SELECT 1 FROM %s WHERE %s)".formatted(source(given, List.of()), collides)),
+        when.formatted(lookup("1", collides, given, List.of())),
         List.of(note(collides, given, List.of())));
     trigger(
         "ru",
@@ -230,8 +242,9 @@ public final class HookSql {
    */
   private void noteHooks() {
     String logGone =
-        "INSERT INTO %s(tbl%s) SELECT n.tbl%s FROM %s AS n WHERE n.tbl=%d AND %s"
-            .formatted(LOG, columns, columns.replace(",k", ",n.k"), NOTE, table.id(), gone("n"));
+        "INSERT INTO %s(mark,tbl%s) SELECT %s,n.tbl%s FROM %s AS n WHERE n.tbl=%d AND %s"
+            .formatted(
+                LOG, columns, MARK, columns.replace(",k", ",n.k"), NOTE, table.id(), gone("n"));
     String forget = "DELETE FROM %s WHERE tbl=%d".formatted(NOTE, table.id());
     if (table.nested()) {
       forget += " AND (%s OR %s)".formatted(gone(NOTE), older());
@@ -285,18 +298,34 @@ public final class HookSql {
 
   /** An inserted row is logged under the negative of the table's number. */
   private String logKey(String number, String row) {
-    return "INSERT INTO %s(tbl%s) VALUES(%s%s)".formatted(LOG, columns, number, key(row));
+    return "INSERT INTO %s(mark,tbl%s) VALUES(%s,%s%s)"
+        .formatted(LOG, columns, MARK, number, key(row));
   }
 
   private String note(String condition, List<String> given, List<String> old) {
-    return "INSERT INTO %s(tbl%s) SELECT %d%s FROM %s WHERE %s"
-        .formatted(NOTE, columns, table.id(), key(stored()), source(given, old), condition);
+    return hidesRow
+        ? noteFound(keyLookups(condition, given, old))
+        : "INSERT INTO %s(tbl%s) SELECT %d%s FROM %s WHERE %s"
+            .formatted(NOTE, columns, table.id(), key(""), quotedTable(), condition);
   }
 
-  /** The table; where it hides the trigger's row, beside a row with what is asked of that one. */
-  private String source(List<String> given, List<String> old) {
+  /** Notes the key whose columns the expressions give, unless they find no row. */
+  private String noteFound(List<String> lookups) {
+    String rest =
+        lookups.stream().skip(1).map(lookup -> "," + lookup).collect(Collectors.joining());
+    return "INSERT INTO %s(tbl%s) SELECT %d,%s AS __marmot_k%s WHERE __marmot_k NOT NULL"
+        .formatted(NOTE, columns, table.id(), lookups.get(0), rest);
+  }
+
+  private List<String> keyLookups(String condition, List<String> given, List<String> old) {
+    return key.stream().map(part -> lookup(part.sql(), condition, given, old)).toList();
+  }
+
+  /** A scalar query. Where the table hides the trigger's row, an enclosing query has its values. */
+  private String lookup(String result, String condition, List<String> given, List<String> old) {
+    String query = "(SELECT %s FROM %s WHERE %s)".formatted(result, quotedTable(), condition);
     if (!hidesRow) {
-      return quotedTable();
+      return query;
     }
     String values =
         Stream.concat(
@@ -304,8 +333,8 @@ public final class HookSql {
                 old.stream().map(column -> hidden("OLD.", column)))
             .distinct()
             .collect(Collectors.joining(","));
-    return "(SELECT %s) AS %s CROSS JOIN %s"
-        .formatted(values.isEmpty() ? "1" : values, ROW, quotedTable());
+    return "(SELECT %s FROM (SELECT %s) AS %s)"
+        .formatted(query, values.isEmpty() ? "1" : values, ROW);
   }
 
   private static String hidden(String row, String column) {
@@ -322,18 +351,11 @@ public final class HookSql {
     return hidesRow ? ROW + "." + hiddenName(row, column) : row + column;
   }
 
-  /** What qualifies a stored row's columns in such a query. */
-  private String stored() {
-    return hidesRow ? quotedTable() + "." : "";
-  }
-
   /** The stored row is not the one that is updated. */
   private String isAnother() {
     return join(
         " OR ",
-        part ->
-            "%s%s%s IS NOT %s"
-                .formatted(stored(), part.sql(), part.collate(), row("OLD.", part.sql())));
+        part -> "%s%s IS NOT %s".formatted(part.sql(), part.collate(), row("OLD.", part.sql())));
   }
 
   private String key(String row) {
@@ -362,20 +384,4 @@ public final class HookSql {
   private static String name(long id, String suffix) {
     return Sql.OWN_PREFIX + id + "_" + suffix;
   }
-
-  private static List<KeyPart> keyParts(TableSchema table) {
-    if (table.keyKind() == KeyKind.ROWID || table.keyKind() == KeyKind.ROWID_ALIAS) {
-      return List.of(new KeyPart(Sql.rowid(table.rowidName().orElseThrow()), ""));
-    }
-    List<KeyPart> parts = new ArrayList<>();
-    for (KeyColumn column : table.key()) {
-      parts.add(new KeyPart(Sql.quote(column.name()), " COLLATE " + column.collation()));
-    }
-    return parts;
-  }
-
-  /**
-   * A key column in SQL. The column's own collation may be another than that of the key's index.
-   */
-  private record KeyPart(String sql, String collate) {}
 }

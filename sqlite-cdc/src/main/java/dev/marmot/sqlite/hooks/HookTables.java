@@ -78,7 +78,7 @@ public final class HookTables {
                     + table
                     + "','main') WHERE name GLOB 'k[0-9]*'");
     for (int i = have; i < keyColumns; i++) {
-      Statements.execute(connection, "ALTER TABLE " + table + " ADD COLUMN k" + i);
+      Statements.execute(connection, "ALTER TABLE " + table + " ADD COLUMN k" + i + " BLOB");
     }
   }
 

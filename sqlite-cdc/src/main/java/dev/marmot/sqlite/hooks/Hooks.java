@@ -210,7 +210,8 @@ public final class Hooks {
       boolean logLost = own.create(widest) && replicating;
       if (logLost && seqFloor > 0) {
         execute(
-            "INSERT INTO %s(seq,tbl) VALUES(%d,%d)".formatted(HookSql.LOG, seqFloor + 1, NO_TABLE));
+            "INSERT INTO %s(seq,mark,tbl) VALUES(%d,%s,%d)"
+                .formatted(HookSql.LOG, seqFloor + 1, HookSql.MARK, NO_TABLE));
       }
       Census census = Census.read(connection);
       boolean vouched = TriggerMarker.recreated(connection).isEmpty();

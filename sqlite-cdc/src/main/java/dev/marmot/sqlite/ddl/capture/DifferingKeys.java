@@ -85,8 +85,8 @@ final class DifferingKeys implements AutoCloseable {
                 captured, TABLE, HookSql.RESENT, columnsOf("d"), columnsOf("__marmot_change_log")));
     Statements.execute(
         connection,
-        "INSERT INTO main.__marmot_change_log(tbl,%1$s) SELECT tbl,%1$s FROM %2$s"
-            .formatted(columns, TABLE));
+        "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,tbl,%1$s FROM %2$s"
+            .formatted(columns, TABLE, HookSql.MARK));
   }
 
   @Override

@@ -44,8 +44,12 @@ record LoggedKeys(TableSchema table, long after) {
   void resend(Connection connection, long upTo) throws SQLException {
     Statements.execute(
         connection,
-        "INSERT INTO main.__marmot_change_log(tbl,%1$s) SELECT DISTINCT %2$d,%1$s%3$s AND seq<=%4$d"
+        "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %5$s,%2$d,* FROM (SELECT DISTINCT %1$s%3$s AND seq<=%4$d)"
             .formatted(
-                ChangeLog.keyColumns(connection), HookSql.RESENT + table.id(), where(), upTo));
+                ChangeLog.keyColumns(connection),
+                HookSql.RESENT + table.id(),
+                where(),
+                upTo,
+                HookSql.MARK));
   }
 }

@@ -4,7 +4,6 @@ import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.capture.Recognised.Rows;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
@@ -58,7 +57,7 @@ record MigrationStages(
         changes.add(change);
         schema = SchemaMerge.apply(change, schema).schema();
         // Something new is to be sent, even if no row changed.
-        Statements.execute(connection, "INSERT INTO main." + LOG + "(tbl) VALUES(0)");
+        ChangeLog.addEmptyRow(connection);
       }
     }
     return changes;

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Statements;
@@ -149,7 +150,7 @@ final class SchemaAdoption {
             .formatted(HookSql.RESENT, number, file.newestSeq(), differing.without(number));
     if (Statements.number(connection, "SELECT count(*) FROM " + LOG + " WHERE " + copied) > 0) {
       // The newest row stays: SQLite would give its number again.
-      Statements.execute(connection, "INSERT INTO " + LOG + "(tbl) VALUES(0)");
+      ChangeLog.addEmptyRow(connection);
       Statements.execute(connection, "DELETE FROM " + LOG + " WHERE " + copied);
     }
   }

@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 
 /**
  * Draws the statements of migrations as real projects write them, for the schema that a file has.
@@ -211,10 +212,17 @@ final class MigrationScripts {
         "UPDATE %s NOT INDEXED SET %s = %s WHERE id > -1 AND id %% 4"
             .formatted(table, free.get(0), random.nextBoolean() ? column : value());
     String drop = alter + " DROP COLUMN " + column;
+    List<String> unindex =
+        plain.query(
+            "SELECT DISTINCT 'DROP INDEX ' || l.name FROM pragma_index_list('%s') l, pragma_index_info(l.name) i WHERE l.origin = 'c' AND i.name = '%s'"
+                .formatted(table, column));
     if (kind < 3 || isNamedByMarmot(table, column)) {
       return one(
           List.of(
               List.of(add), List.of(add, fill), List.of(rename.formatted(column, free.get(0)))));
+    }
+    if (!unindex.isEmpty()) {
+      return Stream.concat(unindex.stream(), Stream.of(add, fill, drop)).toList();
     }
     String again = "%s ADD COLUMN %s %s".formatted(alter, column, declared);
     if (columns.size() > 1 && random.nextBoolean()) {
@@ -227,11 +235,11 @@ final class MigrationScripts {
             List.of(add, drop)));
   }
 
-  /** SQLite refuses to drop a column that a trigger names, and those for UNIQUE indexes do. */
+  /** A trigger for a UNIQUE index keeps a column that was just renamed from being dropped. */
   private boolean isNamedByMarmot(String table, String column) throws SQLException {
     return !replicated
         .query(
-            "SELECT 1 FROM sqlite_schema WHERE name GLOB '__marmot_*_q*' AND tbl_name = '%s' AND sql GLOB '*\"%s\"*'"
+            "SELECT 1 FROM sqlite_schema WHERE name GLOB '__marmot_*_q*' AND tbl_name = '%s' AND sql GLOB '*NEW.\"%2$s\"*' AND sql NOT GLOB '*NULL AS \"%2$s\"*'"
                 .formatted(table, column))
         .isEmpty();
   }
