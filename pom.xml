@@ -4,7 +4,7 @@
 
   <groupId>dev.marmot</groupId>
   <artifactId>marmot</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>Marmot</name>
   <description>A sidecar that replicates SQLite files between servers.</description>
@@ -35,6 +35,7 @@
     <hash4j.version>0.26.0</hash4j.version>
     <jackson.version>2.21.9</jackson.version>
     <jagged.version>1.0.0</jagged.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
     <jnats.version>2.26.4</jnats.version>
     <jspecify.version>1.0.1</jspecify.version>

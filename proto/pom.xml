@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.marmot</groupId>
     <artifactId>marmot</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>marmot-proto</artifactId>

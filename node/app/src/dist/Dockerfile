@@ -1,4 +1,4 @@
-# docker build -t marmot --build-arg RELEASE=0.1.0-linux-amd64 .
+# docker build -t marmot --build-arg RELEASE=1.0.0-linux-amd64 .
 FROM debian:bookworm-slim
 ARG RELEASE
 ADD marmot-${RELEASE}.tar.gz /opt/
