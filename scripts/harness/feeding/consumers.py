@@ -59,9 +59,11 @@ def webhook(follower, port):
     """Keeps what it confirms, since a request may end inside a transaction. Some of its answers are errors."""
     inbox = os.path.splitext(sys.argv[2])[0] + "-inbox"
     os.makedirs(inbox, exist_ok=True)
+    taken = set()  # a batch stays in the inbox until its transaction ends, but only a restart reads it again
 
     def work():
-        for name in sorted(name for name in os.listdir(inbox) if name.isdigit()):
+        for name in sorted(name for name in os.listdir(inbox) if name.isdigit() and name not in taken):
+            taken.add(name)
             with open(os.path.join(inbox, name), "rb") as batch:
                 for event in json.load(batch):
                     follower.take(event)
