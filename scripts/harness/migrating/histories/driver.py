@@ -25,7 +25,7 @@ def pause() -> None:
 
 def alembic_revisions(config: Any) -> list[str]:
     """All revisions of an Alembic project, the oldest first."""
-    from alembic.script import ScriptDirectory
+    from alembic.script import ScriptDirectory  # pylint: disable=import-outside-toplevel
     return [script.revision for script in ScriptDirectory.from_config(config).walk_revisions()][::-1]
 
 
@@ -42,11 +42,15 @@ def upgrade_to_head(revisions: list[str], current: str | None, upgrade: Callable
 
 def django_migrate(*arguments: str) -> None:
     """Runs `manage.py migrate`; stepwise, it pauses after each migration."""
+    # pylint: disable=import-outside-toplevel
     from django.core.management import call_command
     from django.core.management.commands.migrate import Command
 
     class Reporting(Command):
+        """Reports each migration to the check."""
+
         def migration_progress_callback(self, action: str, migration: object = None, fake: bool = False) -> None:
+            """Called by Django before and after each migration."""
             super().migration_progress_callback(action, migration, fake)
             if action == "apply_success":
                 applied(1)

@@ -13,7 +13,7 @@ os.environ.update(AIRFLOW_HOME=os.getcwd(), AIRFLOW__DATABASE__SQL_ALCHEMY_CONN=
                   AIRFLOW__CORE__LOAD_EXAMPLES="False", AIRFLOW__USAGE_DATA_COLLECTION__ENABLED="False")
 db = importlib.import_module("airflow.utils.db")
 db.import_all_models()
-config = db._get_alembic_config()
+config = db._get_alembic_config()  # pylint: disable=protected-access
 revisions = driver.alembic_revisions(config)
 command.upgrade(config, SEEDED_AT)
 driver.applied(revisions.index(SEEDED_AT) + 1)

@@ -1,3 +1,4 @@
+"""Creates the members."""
 from django.db import migrations, models
 
 

@@ -1,3 +1,4 @@
+"""Adds the token, nullable at first."""
 import uuid
 
 from django.db import migrations, models

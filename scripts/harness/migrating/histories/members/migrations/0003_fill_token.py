@@ -1,3 +1,4 @@
+"""Gives each member a token of its own."""
 import uuid
 from typing import Any
 

@@ -1,3 +1,4 @@
+"""Makes the token unique and required."""
 import uuid
 
 from django.db import migrations, models
