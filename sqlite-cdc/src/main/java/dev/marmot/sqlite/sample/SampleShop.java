@@ -131,6 +131,15 @@ public final class SampleShop implements AutoCloseable {
     }
   }
 
+  /** A migration: customers get another column. */
+  public void addColumn() {
+    try {
+      execute("ALTER TABLE customers ADD COLUMN city TEXT DEFAULT ''");
+    } catch (SQLException e) {
+      throw new SampleShopException("add a column", e);
+    }
+  }
+
   private void execute(String sql, Object... values) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       for (int i = 0; i < values.length; i++) {

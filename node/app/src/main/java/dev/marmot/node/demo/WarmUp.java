@@ -24,11 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /**
- * Two nodes in this process that replicate one order: what a node does at its starts, so that the
- * Java machine can archive the classes that this loads and later starts take half the time.
- * Confined to the main thread.
+ * Two nodes in this process that replicate a migration and an order, so that the JVM can archive
+ * the classes that this loads. Later starts take half the time, and the first migration loads fewer
+ * classes while it holds the write lock. Confined to the main thread.
  */
 public final class WarmUp {
   private static final int NODES = 2;
@@ -51,10 +52,10 @@ public final class WarmUp {
         nodes.push(launcher.start(config(folder, ports, id), what -> {}));
       }
       NodeConfig last = config(folder, ports, NODES);
-      replicate(folder, last, nodes.element());
+      replicate(folder, last, nodes.element(), SampleShop::addColumn);
       nodes.pop().close(); // a restart reads logs, and asks the others what they know
       nodes.push(launcher.start(last, what -> {}));
-      replicate(folder, last, nodes.element());
+      replicate(folder, last, nodes.element(), shop -> {});
     } finally {
       nodes.forEach(RunningNode::close);
       folder.deleteIfTemporary();
@@ -74,7 +75,8 @@ public final class WarmUp {
         Map.of());
   }
 
-  private static void replicate(LocalFolder folder, NodeConfig config, RunningNode node)
+  private static void replicate(
+      LocalFolder folder, NodeConfig config, RunningNode node, Consumer<SampleShop> migration)
       throws IOException {
     Starting starting = new Starting(config);
     starting.became(node.control());
@@ -94,6 +96,7 @@ public final class WarmUp {
         }
         LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
       }
+      migration.accept(shop);
       shop.placeOrder("warm-up " + System.nanoTime(), 1, List.of(1, 2));
       var unused = client.barrier(AT_MOST);
       probe(config.pane().bind());
