@@ -265,7 +265,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     Instant time = options.clock().instant();
     Quiet seen = quiet;
     if (seen == null || !seen.header().equals(now)) {
-      seen = seen == null ? Quiet.begin(now, extent(), time) : seen.saw(now, extent(), time);
+      TableDefinitions read = TableDefinitions.read(connection);
+      Extent extent = extent(read);
+      int shape = read.shape();
+      seen =
+          seen == null ? Quiet.begin(now, extent, shape, time) : seen.saw(now, extent, shape, time);
       quiet = seen;
     }
     boolean over = !options.keeps(SchemaRule.QUIET_TIME) || seen.over(time, pace.gap());
@@ -275,8 +279,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     return over;
   }
 
-  private Extent extent() throws SQLException {
-    TableDefinitions now = TableDefinitions.read(connection);
+  private Extent extent(TableDefinitions now) throws SQLException {
     if (definitions != null && definitions.hasSameTablesAs(now)) {
       return Extent.VIEWS_ONLY;
     }

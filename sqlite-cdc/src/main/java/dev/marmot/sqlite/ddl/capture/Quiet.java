@@ -3,6 +3,10 @@ package dev.marmot.sqlite.ddl.capture;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 
 /**
  * Whether an application is through with changing its schema. Tools do it in several transactions,
@@ -12,13 +16,26 @@ import java.time.Instant;
  * @param extent what had changed by then
  * @param begun when the change was first seen
  * @param still since when the file says the same
+ * @param shapes the {@link TableDefinitions#shape shapes} that were seen since it began
+ * @param changes how often the header was seen to change
  */
-record Quiet(Header header, Extent extent, Instant begun, Instant still) {
+record Quiet(
+    Header header, Extent extent, Instant begun, Instant still, Set<Integer> shapes, int changes) {
   /** How long to wait during a rebuild. */
   static final Duration UNFINISHED = Duration.ofSeconds(2);
 
-  /** The longest wait: an application may change its schema all the time. */
+  /** The longest wait for an application that keeps creating and dropping the same objects. */
   static final Duration MOST = Duration.ofSeconds(10);
+
+  /**
+   * The longest wait for a series of migrations. Capturing takes the write lock, which fails the
+   * tool's next transaction if that reads first. Other nodes end a stalled node's epoch after 120
+   * s.
+   */
+  static final Duration MOST_FOR_SERIES = Duration.ofSeconds(100);
+
+  /** A series must stand still for a quarter of its length, up to this many times the gap. */
+  private static final int MOST_GAPS = 10;
 
   /** Just enough for the next statement of a migration that begins by dropping a view. */
   static final Duration VIEWS = Duration.ofMillis(20);
@@ -34,13 +51,15 @@ record Quiet(Header header, Extent extent, Instant begun, Instant still) {
   }
 
   /** The first look at a changed schema. */
-  static Quiet begin(Header header, Extent extent, Instant now) {
-    return new Quiet(header, extent, now, now);
+  static Quiet begin(Header header, Extent extent, int shape, Instant now) {
+    return new Quiet(header, extent, now, now, Set.of(shape), 1);
   }
 
   /** The schema has changed again. */
-  Quiet saw(Header next, Extent nextExtent, Instant now) {
-    return new Quiet(next, nextExtent, begun, now);
+  Quiet saw(Header next, Extent nextExtent, int shape, Instant now) {
+    Set<Integer> seen = new HashSet<>(shapes);
+    seen.add(shape);
+    return new Quiet(next, nextExtent, begun, now, Set.copyOf(seen), changes + 1);
   }
 
   /**
@@ -56,6 +75,17 @@ record Quiet(Header header, Extent extent, Instant begun, Instant still) {
           case UNFINISHED_REBUILD -> gap.compareTo(UNFINISHED) < 0 ? UNFINISHED : gap;
         };
     Duration most = extent == Extent.VIEWS_ONLY ? MOST_FOR_VIEWS : MOST;
+    if (extent != Extent.VIEWS_ONLY && isSeries()) {
+      Duration quarter = Duration.between(begun, still).dividedBy(4);
+      Duration longer = Collections.min(List.of(quarter, gap.multipliedBy(MOST_GAPS)));
+      wait = Collections.max(List.of(wait, longer));
+      most = MOST_FOR_SERIES;
+    }
     return !now.isBefore(still.plus(wait)) || !now.isBefore(begun.plus(most));
+  }
+
+  /** Migrations lead to ever new schemas; scratch tables come and go. */
+  private boolean isSeries() {
+    return 2 * shapes.size() > changes;
   }
 }

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * What a file declares apart from views and their triggers. Immutable.
@@ -16,6 +17,8 @@ import java.util.Set;
  * @param objects root page and text of each table, and of each index and trigger on a table
  */
 record TableDefinitions(Header header, Set<String> tables, Set<String> objects) {
+  private static final Pattern DIGITS = Pattern.compile("[0-9]+");
+
   static TableDefinitions read(Connection file) throws SQLException {
     Header header = Header.read(file);
     Set<String> tables = new HashSet<>();
@@ -35,6 +38,13 @@ record TableDefinitions(Header header, Set<String> tables, Set<String> objects) 
           });
     }
     return new TableDefinitions(header, tables, objects);
+  }
+
+  /**
+   * A hash that ignores digits, so that root pages and numbered scratch tables do not change it.
+   */
+  int shape() {
+    return objects.stream().mapToInt(text -> DIGITS.matcher(text).replaceAll("").hashCode()).sum();
   }
 
   /** Whether at most views differ. Tools count their migrations in {@code user_version}. */

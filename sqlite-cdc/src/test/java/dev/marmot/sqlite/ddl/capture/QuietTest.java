@@ -76,4 +76,34 @@ class QuietTest {
     assertThat(file.looksSettledAfter(Quiet.MOST_FOR_VIEWS)).isFalse();
     assertThat(file.looksSettledAfter(Quiet.MOST_FOR_VIEWS)).isFalse();
   }
+
+  @Test
+  void seriesOfMigrations_isNotInterrupted_evenByItsLongerPauses() throws SQLException {
+    file.run("CREATE TABLE first(a)");
+    assertThat(file.watch.settled()).isFalse();
+    for (int i = 0; i < 100; i++) {
+      file.run("CREATE TABLE t" + i + "(a)");
+      assertThat(file.looksSettledAfter(Duration.ofMillis(300))).isFalse();
+    }
+    assertThat(file.looksSettledAfter(Duration.ofMillis(4_999))).isFalse();
+    assertThat(file.looksSettledAfter(Duration.ofMillis(1))).isTrue();
+  }
+
+  @Test
+  void seriesThatNeverEnds_isCapturedAtTheLimit() throws SQLException {
+    int steps = 0;
+    do {
+      file.run("CREATE TABLE t" + steps++ + "(a)");
+    } while (!file.looksSettledAfter(Duration.ofSeconds(1)));
+    assertThat(steps).isEqualTo(Quiet.MOST_FOR_SERIES.toSeconds() + 1);
+  }
+
+  @Test
+  void scratchTableThatComesAndGoes_delaysRowsForTenSecondsAtMost() throws SQLException {
+    int steps = 0;
+    do {
+      file.run("DROP TABLE IF EXISTS s" + steps++, "CREATE TABLE s" + steps + "(a)");
+    } while (!file.looksSettledAfter(Duration.ofMillis(200)));
+    assertThat(steps).isEqualTo(Quiet.MOST.toMillis() / 200 + 1);
+  }
 }
