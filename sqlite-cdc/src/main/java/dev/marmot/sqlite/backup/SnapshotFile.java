@@ -6,6 +6,7 @@ import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -264,7 +265,7 @@ public final class SnapshotFile {
             }
           }
           T info = filling.fill(next);
-          PrivateFiles.shareAsItsDirectory(next);
+          Ownership.assignNew(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
           appear(next, target, false);
           return info;

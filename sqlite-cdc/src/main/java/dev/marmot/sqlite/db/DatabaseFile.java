@@ -80,10 +80,11 @@ public final class DatabaseFile {
   }
 
   /** Opening reads nothing; the first read shows whether it is a database at all. */
-  private static Connection checked(Connection connection) throws SQLException {
+  private Connection checked(Connection connection) throws SQLException {
     boolean done = false;
     try {
       Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema");
+      Ownership.alignWalFiles(path);
       done = true;
       return connection;
     } finally {
@@ -117,6 +118,9 @@ public final class DatabaseFile {
                 + after
                 + "; put it on a local file system that supports shared memory");
       }
+      // The first read in WAL mode creates the -wal and -shm files.
+      Statements.number(connection, "PRAGMA main.schema_version");
+      Ownership.alignWalFiles(path);
       log.atInfo()
           .addKeyValue("file", path)
           .addKeyValue("before", before)

@@ -52,10 +52,7 @@ public final class PrivateFiles {
     Files.setPosixFilePermissions(directory, DIRECTORY);
   }
 
-  /**
-   * A database that Marmot makes is the application's, too: where the group may write to its
-   * directory, it may also write to the file.
-   */
+  /** Where the group may write to a file's directory, it may also write to the file. */
   public static void shareAsItsDirectory(Path file) throws IOException {
     Set<PosixFilePermission> around =
         Files.getPosixFilePermissions(file.toAbsolutePath().resolveSibling(""));

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.doctor;
 
+import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.schema.Soundness;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,6 +57,7 @@ final class FileCheck {
           "make the files of all nodes with the same PRAGMA encoding");
     }
     fileSystem();
+    ownership();
     new WalCheck(path, connection, findings).run(facts);
   }
 
@@ -77,6 +79,14 @@ final class FileCheck {
           FILE,
           "this user cannot write it or its directory",
           "give the user of Marmot write access to both");
+    }
+  }
+
+  private void ownership() {
+    try {
+      Ownership.risk(path).ifPresent(risk -> findings.warning(FILE, risk.what(), risk.advice()));
+    } catch (IOException e) {
+      findings.note(FILE, "its owner is unknown: " + e.getMessage(), "");
     }
   }
 

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.snapshot;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
@@ -109,7 +110,7 @@ public final class Adoption {
       }
       try {
         Files.move(snapshot, next);
-        PrivateFiles.shareAsItsDirectory(next);
+        Ownership.assignNew(next);
         renew(next);
         WalSync.force(next);
         setOrphansAside(target);

@@ -8,6 +8,7 @@ import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.snapshot.Adoption;
 import java.io.IOException;
@@ -67,6 +68,7 @@ public final class Claim implements AutoCloseable {
           "cannot open %s: there is no such file; let the application create it, or check the path"
               .formatted(database));
     }
+    Ownership.check(database);
     Address bind = config.raft().bind();
     RatisNode.checkPort(bind.host(), bind.port());
     DatabaseLock lock = DatabaseLock.take(database, "node " + config.self().value());

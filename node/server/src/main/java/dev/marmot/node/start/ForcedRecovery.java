@@ -14,6 +14,7 @@ import dev.marmot.raft.ratis.disk.ForcedCluster;
 import dev.marmot.raft.ratis.disk.ForcedCluster.Survived;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,6 +42,7 @@ public final class ForcedRecovery implements AutoCloseable {
 
   private ForcedRecovery(Path directory, Path database) throws IOException {
     try {
+      Ownership.check(database);
       part(DatabaseLock.take(database, "marmot recover"));
       this.directory = part(NodeDirectory.open(directory));
       this.identity = before(this.directory);
