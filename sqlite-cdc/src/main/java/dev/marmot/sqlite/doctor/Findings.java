@@ -2,6 +2,7 @@ package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.doctor.Report.Level;
+import dev.marmot.sqlite.doctor.Report.Topic;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -11,15 +12,23 @@ final class Findings {
   private final List<Finding> all = new ArrayList<>();
 
   void problem(String subject, String what, String advice) {
-    all.add(new Finding(Level.PROBLEM, subject, what, advice));
+    all.add(new Finding(Level.PROBLEM, Topic.OTHER, subject, what, advice));
   }
 
   void warning(String subject, String what, String advice) {
-    all.add(new Finding(Level.WARNING, subject, what, advice));
+    all.add(new Finding(Level.WARNING, Topic.OTHER, subject, what, advice));
+  }
+
+  void warning(Topic topic, String subject, String what, String advice) {
+    all.add(new Finding(Level.WARNING, topic, subject, what, advice));
+  }
+
+  void note(Topic topic, String subject, String what, String advice) {
+    all.add(new Finding(Level.NOTE, topic, subject, what, advice));
   }
 
   void note(String subject, String what, String advice) {
-    all.add(new Finding(Level.NOTE, subject, what, advice));
+    all.add(new Finding(Level.NOTE, Topic.OTHER, subject, what, advice));
   }
 
   /** A refusal says why and, after the semicolon, what to do. */

@@ -33,11 +33,24 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     NOTE
   }
 
+  /** What a finding is about, where the {@link FileVerdict} depends on it. */
+  public enum Topic {
+    /** A UNIQUE value that the application counts up. */
+    NUMBERED,
+    /** A key that SQLite counts up on each node alike. */
+    COLLIDING_KEY,
+    /** A trigger that counts. */
+    COUNTER,
+    UNIQUE,
+    AUTOINCREMENT,
+    OTHER
+  }
+
   /**
    * One finding.
    *
    * @param subject {@code file}, {@code application} or {@code table <name>}
    * @param advice what to do; empty when nothing is to be done
    */
-  public record Finding(Level level, String subject, String what, String advice) {}
+  public record Finding(Level level, Topic topic, String subject, String what, String advice) {}
 }

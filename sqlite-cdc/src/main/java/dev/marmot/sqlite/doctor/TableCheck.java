@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -44,7 +46,7 @@ final class TableCheck {
             .sorted(Comparator.comparing(TableSchema::name))
             .toList()) {
       key(table, autoincrement);
-      unique(table);
+      unique(table, DeclaredColumns.read(connection, table.name()));
       triggers(table);
     }
   }
@@ -81,11 +83,13 @@ final class TableCheck {
           "do not store its rowids, or declare a key; see docs/concepts/keys.md#no-declared-key");
     } else if (autoincrement.contains(table.name())) {
       findings.note(
+          Topic.AUTOINCREMENT,
           subject,
           "its AUTOINCREMENT keys come from a separate range on each node; they have gaps",
           "see docs/concepts/keys.md#autoincrement");
-    } else if (table.keyKind() == KeyKind.ROWID_ALIAS) {
+    } else if (table.keyKind() == KeyKind.ROWID_ALIAS && countsUp(table)) {
       findings.warning(
+          Topic.COLLIDING_KEY,
           subject,
           "its INTEGER PRIMARY KEY is chosen as the largest plus one: nodes that insert at the same"
               + " time choose the same key, and one of the two rows goes to the conflict log"
@@ -111,6 +115,20 @@ final class TableCheck {
       nullKeys(table, subject);
     }
     largeRows(table, subject);
+  }
+
+  /**
+   * A key that refers to another row is copied from it, and after the largest one keys are random.
+   */
+  private boolean countsUp(TableSchema table) throws SQLException {
+    String key = table.key().get(0).name();
+    String sql =
+        ("SELECT NOT EXISTS(SELECT 1 FROM pragma_foreign_key_list(?1,'main') WHERE \"from\"=?2)"
+                + " AND NOT EXISTS(SELECT 1 FROM main.%s WHERE %s=%d)")
+            .formatted(Sql.quote(table.name()), Sql.quote(key), Long.MAX_VALUE);
+    try (Query query = new Query(connection, sql)) {
+      return query.bind(1, table.name()).bind(2, key).number(1) != 0;
+    }
   }
 
   /** Where all nodes begin with them they are no trouble, but a change of them is not sent. */
@@ -140,9 +158,21 @@ final class TableCheck {
     }
   }
 
-  private void unique(TableSchema table) {
+  private void unique(TableSchema table, DeclaredColumns declared) {
+    List<String> numbered = NumberedRows.columns(table, declared);
+    if (!numbered.isEmpty()) {
+      findings.warning(
+          Topic.NUMBERED,
+          "table " + table.name(),
+          "its unique column "
+              + String.join(", ", numbered)
+              + " looks like a number that the application counts up: nodes that insert at the"
+              + " same time take the same number, and one of the two rows goes to the conflict log",
+          "insert into this table on one node only");
+    }
     if (!table.uniqueIndexes().isEmpty()) {
       findings.note(
+          Topic.UNIQUE,
           "table " + table.name(),
           "where two nodes give its UNIQUE columns the same values at the same time,"
               + " last-writer-wins keeps one row, and the other goes to the conflict log",
@@ -181,6 +211,7 @@ final class TableCheck {
       List<String> counters = Counters.in(trigger.sql());
       if (!counters.isEmpty()) {
         findings.warning(
+            Topic.COUNTER,
             "table " + table.name(),
             "its trigger "
                 + trigger.name()

@@ -4,8 +4,11 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
 import dev.marmot.proto.v1.DoctorReport;
+import dev.marmot.proto.v1.DoctorVerdict;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Doctor;
+import dev.marmot.sqlite.doctor.FileVerdict;
+import dev.marmot.sqlite.doctor.FindingGroup;
 import dev.marmot.sqlite.doctor.Report;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -15,21 +18,26 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** {@code marmot doctor}. Confined to the main thread. */
 @Command(
     description =
-        "Checks whether a database can be replicated. Reports problems and caveats"
-            + " without changing the file. Exits with 5 if the file or a table cannot"
+        "Checks whether a database can be replicated, without changing it. Prints a"
+            + " verdict; --verbose adds every finding. Exits with 5 if the file or a table cannot"
             + " replicate.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class DoctorCommand implements Callable<Integer> {
   private final Environment environment;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Mixin private DatabaseOption database = new DatabaseOption();
 
@@ -65,7 +73,10 @@ final class DoctorCommand implements Callable<Integer> {
       return plan(path, script);
     }
     Report report = new Doctor(TablePatterns.of(excluded), !quick).examine(path);
-    environment.out().println(json ? ProtoJson.pretty(message(path, report)) : text(path, report));
+    FileVerdict verdict = FileVerdict.of(path.toString(), report);
+    environment
+        .out()
+        .println(json ? ProtoJson.pretty(message(path, report, verdict)) : text(report, verdict));
     return (report.replicates() ? ExitCode.OK : ExitCode.FINDINGS).number();
   }
 
@@ -87,12 +98,17 @@ final class DoctorCommand implements Callable<Integer> {
     }
   }
 
-  private static DoctorReport message(Path path, Report report) {
+  private static DoctorReport message(Path path, Report report, FileVerdict verdict) {
     DoctorReport.Builder message =
         DoctorReport.newBuilder()
             .setFile(path.toString())
             .setReplicates(report.replicates())
-            .addAllReplicatedTables(report.replicated());
+            .addAllReplicatedTables(report.replicated())
+            .setVerdict(
+                DoctorVerdict.newBuilder()
+                    .setSingleWriter(verdict.singleWriter())
+                    .addAllOptions(verdict.options())
+                    .addAllLines(verdict.lines()));
     new TreeMap<>(report.facts())
         .forEach((name, value) -> message.addFacts(fact().setName(name).setValue(value)));
     for (Finding finding : report.findings()) {
@@ -110,26 +126,26 @@ final class DoctorCommand implements Callable<Integer> {
     return dev.marmot.proto.v1.DoctorFact.newBuilder();
   }
 
-  private static String text(Path path, Report report) {
-    StringBuilder text = new StringBuilder();
-    text.append(path)
-        .append(report.replicates() ? ": can be replicated" : ": CANNOT BE REPLICATED AS IT IS")
-        .append('\n');
+  private String text(Report report, FileVerdict verdict) {
+    String summary = printable(verdict.lines(), "\n");
+    if (!(spec.root().userObject() instanceof Main main && main.verbose())) {
+      return summary;
+    }
+    StringBuilder text = new StringBuilder(summary).append("\n\n");
     TextTable facts = new TextTable();
     new TreeMap<>(report.facts()).forEach((name, value) -> facts.row("  " + name, value));
-    facts.row("  replicated tables", report.replicated().size());
     facts.appendTo(text);
-    for (Finding finding : report.findings()) {
-      text.append('\n')
-          .append(finding.level())
-          .append(", ")
-          .append(RowText.printable(finding.subject()))
-          .append(": ")
-          .append(RowText.printable(finding.what()));
-      if (!finding.advice().isEmpty()) {
-        text.append("\n  -> ").append(RowText.printable(finding.advice()));
+    for (FindingGroup group : FindingGroup.of(report.findings())) {
+      String level = "\n" + group.level() + ", ";
+      text.append(level).append(printable(group.lines(), level));
+      if (!group.advice().isEmpty()) {
+        text.append("\n  -> ").append(RowText.printable(group.advice()));
       }
     }
     return text.toString();
+  }
+
+  private static String printable(List<String> lines, String separator) {
+    return lines.stream().map(RowText::printable).collect(Collectors.joining(separator));
   }
 }

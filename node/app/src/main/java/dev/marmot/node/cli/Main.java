@@ -76,6 +76,10 @@ public final class Main implements Runnable {
 
   Main() {}
 
+  boolean verbose() {
+    return verbose;
+  }
+
   @Nullable String pane() {
     return pane;
   }

@@ -1,0 +1,33 @@
+package dev.marmot.sqlite.doctor;
+
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.schema.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The declared types of a table's columns, generated ones included. Immutable. */
+record DeclaredColumns(Map<String, String> types) {
+  static DeclaredColumns read(Connection connection, String table) throws SQLException {
+    Map<String, String> types = new HashMap<>();
+    try (Query query =
+        new Query(connection, "SELECT name,type FROM pragma_table_xinfo(?1,'main')")) {
+      query.bind(1, table).forEach(row -> types.put(Sql.fold(row.text(0)), Sql.fold(row.text(1))));
+    }
+    return new DeclaredColumns(Map.copyOf(types));
+  }
+
+  boolean has(String column) {
+    return types.containsKey(Sql.fold(column));
+  }
+
+  /** Whether the column has INTEGER affinity. */
+  boolean isInteger(String column) {
+    return type(column).contains("int");
+  }
+
+  private String type(String column) {
+    return types.getOrDefault(Sql.fold(column), "");
+  }
+}

@@ -1,0 +1,160 @@
+package dev.marmot.sqlite.doctor;
+
+import dev.marmot.sqlite.doctor.Report.Finding;
+import dev.marmot.sqlite.doctor.Report.Level;
+import dev.marmot.sqlite.doctor.Report.Topic;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A report in at most ten lines: whether the file replicates, how many nodes may write it, and what
+ * to set. Immutable.
+ *
+ * @param singleWriter whether nodes that merely insert at the same time can lose data
+ * @param options recommended options of {@code marmot run}
+ */
+public record FileVerdict(boolean singleWriter, List<String> options, List<String> lines) {
+  static final int MOST_LINES = 10;
+  private static final int MOST_NAMES = 4;
+
+  private static final Map<Topic, String> LOSSES =
+      Map.of(
+          Topic.COLLIDING_KEY,
+              "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost; declare it AUTOINCREMENT",
+          Topic.NUMBERED, "concurrent inserts can take the same next number; a row is lost",
+          Topic.COUNTER, "concurrent writes lose counts that a trigger keeps");
+
+  public FileVerdict {
+    options = List.copyOf(options);
+    lines = List.copyOf(lines);
+  }
+
+  /** Which lines are kept when there are too many, the most important first. */
+  private enum Rank {
+    ESSENTIAL,
+    LOSS,
+    PROBLEM,
+    OPTION,
+    TOOL,
+    WARNING
+  }
+
+  /**
+   * @param findings how many problems or warnings it stands for
+   */
+  private record Line(Rank rank, String text, int findings) {}
+
+  /** Summarises the report on the file of this name. */
+  public static FileVerdict of(String file, Report report) {
+    List<Finding> losses =
+        report.findings().stream().filter(f -> LOSSES.containsKey(f.topic())).toList();
+    List<String> options =
+        about(report, Topic.AUTOINCREMENT).isEmpty() ? List.of() : List.of("--key-reserve 2048");
+    List<Line> lines = new ArrayList<>();
+    lines.add(essential(headline(file, report)));
+    List<FindingGroup> groups = FindingGroup.of(report.findings());
+    for (FindingGroup group : groups) {
+      if (group.level() == Level.PROBLEM) {
+        lines.add(problem(group, lines.size() == 1 ? Rank.ESSENTIAL : Rank.PROBLEM));
+      }
+    }
+    if (!report.replicated().isEmpty()) {
+      lines.addAll(writers(report, losses));
+      lines.addAll(settings(options));
+    }
+    groups.stream()
+        .filter(group -> group.level() == Level.WARNING && !LOSSES.containsKey(group.topic()))
+        .forEach(group -> lines.add(warning(group)));
+    return new FileVerdict(!losses.isEmpty(), options, fit(lines));
+  }
+
+  private static String headline(String file, Report report) {
+    int tables = report.replicated().size();
+    return "%s: %s (%d %s)"
+        .formatted(
+            file,
+            report.replicates() ? "can be replicated" : "CANNOT BE REPLICATED AS IT IS",
+            tables,
+            tables == 1 ? "table replicates" : "tables replicate");
+  }
+
+  private static Line problem(FindingGroup group, Rank rank) {
+    String advice = group.advice().isEmpty() ? "" : "; " + group.advice();
+    String text = "Problem, %s: %s%s".formatted(names(group.findings()), first(group), advice);
+    return new Line(rank, text, group.findings().size());
+  }
+
+  /** What follows a colon explains the finding, and is left to the details. */
+  private static Line warning(FindingGroup group) {
+    String text = "Warning, %s: %s".formatted(names(group.findings()), first(group).split(": ")[0]);
+    return new Line(Rank.WARNING, text, group.findings().size());
+  }
+
+  private static List<Line> writers(Report report, List<Finding> losses) {
+    if (losses.isEmpty()) {
+      List<Finding> unique = about(report, Topic.UNIQUE);
+      return List.of(
+          essential(
+              "Writers: several nodes, if they write different rows"
+                  + (unique.isEmpty() ? "" : " and different UNIQUE values (" + names(unique) + ")")
+                  + "; otherwise one node."));
+    }
+    List<Line> lines = new ArrayList<>();
+    lines.add(essential("Writers: ONE NODE ONLY. With several writing nodes:"));
+    for (Topic topic : losses.stream().map(Finding::topic).distinct().sorted().toList()) {
+      List<Finding> found = about(report, topic);
+      lines.add(new Line(Rank.LOSS, "  " + names(found) + ": " + LOSSES.get(topic), found.size()));
+    }
+    return lines;
+  }
+
+  private static List<Line> settings(List<String> options) {
+    List<Line> lines = new ArrayList<>();
+    if (!options.isEmpty()) {
+      String text = "Set on all nodes: %s, if the application accepts keys above 2^31.";
+      lines.add(new Line(Rank.OPTION, text.formatted(String.join(" ", options)), 0));
+    }
+    lines.add(
+        essential(
+            "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no"
+                + " journal mode but WAL."));
+    return lines;
+  }
+
+  /** Keeps the lines of the highest ranks in their order, and adds the last one. */
+  private static List<String> fit(List<Line> lines) {
+    Set<Line> kept =
+        lines.stream()
+            .sorted(Comparator.comparing(Line::rank))
+            .limit(MOST_LINES - 1)
+            .collect(Collectors.toSet());
+    int omitted = lines.stream().filter(l -> !kept.contains(l)).mapToInt(Line::findings).sum();
+    List<String> texts = new ArrayList<>();
+    lines.stream().distinct().filter(kept::contains).forEach(line -> texts.add(line.text()));
+    texts.add(
+        "--verbose shows details and remedies"
+            + (omitted == 0 ? "." : ", and " + omitted + " more problems or warnings."));
+    return texts;
+  }
+
+  private static List<Finding> about(Report report, Topic topic) {
+    return report.findings().stream().filter(finding -> finding.topic() == topic).toList();
+  }
+
+  private static String names(List<Finding> findings) {
+    return FindingGroup.subjects(findings, MOST_NAMES);
+  }
+
+  /** The texts of a group can differ in names and numbers, so one is marked as an example. */
+  private static String first(FindingGroup group) {
+    return (group.lines().size() > 1 ? "in the first, " : "") + group.findings().get(0).what();
+  }
+
+  private static Line essential(String text) {
+    return new Line(Rank.ESSENTIAL, text, 0);
+  }
+}
