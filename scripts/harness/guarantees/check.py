@@ -1,5 +1,6 @@
 """Runs the load, the faults and the readers; judges; reports."""
 import functools
+import os
 import random
 import shlex
 import sqlite3
@@ -20,6 +21,7 @@ from .load import LoadedCluster
 from .losses import Losses
 from .operations import Operations, post
 from .options import parse, parser
+from .planted import environment as without_rule
 from .site import Site
 
 MOST_PRINTED = 40
@@ -247,7 +249,7 @@ def torture(chosen, home, planted=None):
     with Site() as site:
         run = Run(chosen, home, site)
         for node in site.nodes if planted else ():
-            node.variables["JDK_JAVA_OPTIONS"] = f"-Dmarmot.planted.bug={planted}"
+            node.variables.update(without_rule(os.path.dirname(home), planted))
             # Entries that are applied one by one meet more of the rules than those that gather.
             node.options.append("--apply-wait-millis=0")
         for step in (run.play, run.judge, *([] if chosen.short else [run.follow_feed])):

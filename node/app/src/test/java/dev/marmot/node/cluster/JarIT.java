@@ -2,7 +2,9 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.replication.order.ProtocolRules;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,5 +37,18 @@ class JarIT {
       }
     }
     assertThat(old).isEmpty();
+  }
+
+  @Test
+  void jar_hasNoPlantedBug_andNoSecondRatis() throws IOException {
+    try (ZipFile jar = new ZipFile(JAR.toFile())) {
+      assertThat(jar.stream().map(ZipEntry::getName))
+          .noneMatch(name -> name.contains("PlantedBug") || name.startsWith("org/apache/ratis"))
+          .noneMatch(name -> name.startsWith("META-INF/services/") && name.contains("Omissions"));
+      ZipEntry rules = jar.getEntry(ProtocolRules.class.getName().replace('.', '/') + ".class");
+      assertThat(jar.getInputStream(rules).readAllBytes())
+          .asString(StandardCharsets.ISO_8859_1)
+          .doesNotContain("getProperty");
+    }
   }
 }

@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.sqlite.codec.Slicer;
+import java.util.ServiceLoader;
 import java.util.Set;
-import org.slf4j.LoggerFactory;
 
 /**
  * The protocol's own numbers, and which of its rules are kept. Nodes always run {@link #ALL}; the
@@ -18,17 +18,19 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
   public static final ProtocolRules ALL =
       new ProtocolRules(100_000, Slicer.PIECE_BYTES, 384 << 10, planted());
 
-  /** None, except where scripts/torture shows that it notices a rule that is left out. */
+  /**
+   * Rules that a test leaves out of a real node. Only the test class path has a provider, so no
+   * option or property makes the shipped jar leave one out.
+   */
+  public interface Omissions {
+    Set<Rule> rules();
+  }
+
   private static Set<Rule> planted() {
-    String rule = System.getProperty("marmot.planted.bug");
-    if (rule == null) {
-      return Set.of();
-    }
-    LoggerFactory.getLogger(ProtocolRules.class)
-        .atWarn()
-        .addKeyValue("rule", rule)
-        .log("a bug is planted: this node damages data on purpose");
-    return Set.of(Rule.valueOf(rule));
+    return ServiceLoader.load(Omissions.class, Omissions.class.getClassLoader())
+        .findFirst()
+        .map(Omissions::rules)
+        .orElse(Set.of());
   }
 
   public ProtocolRules {
