@@ -2,7 +2,6 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
@@ -24,6 +23,7 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.reset.ReturningRows;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.Recovery;
 import dev.marmot.node.snapshot.SnapshotDonor;
 import dev.marmot.node.snapshot.SnapshotSaver;

@@ -2,9 +2,9 @@ package dev.marmot.node.reset;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.SingleJob;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
+import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ResetReply;
 import dev.marmot.proto.v1.ResetRequest;
 import dev.marmot.raft.RaftNode;

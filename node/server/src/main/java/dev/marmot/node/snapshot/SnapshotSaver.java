@@ -2,10 +2,10 @@ package dev.marmot.node.snapshot;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.LongWork;
-import dev.marmot.node.control.SingleJob;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.NotStartedException;
+import dev.marmot.node.runtime.LongWork;
+import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;

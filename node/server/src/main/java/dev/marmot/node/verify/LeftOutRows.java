@@ -1,7 +1,7 @@
 package dev.marmot.node.verify;
 
-import dev.marmot.node.control.LongWork;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.VerifyFence;
 import dev.marmot.raft.Failures;

@@ -2,8 +2,8 @@ package dev.marmot.node.verify;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.LongWork;
 import dev.marmot.node.replication.NotStartedException;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.DifferingTable;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.VerifiedNode;

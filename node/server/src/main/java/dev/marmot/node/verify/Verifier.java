@@ -2,10 +2,10 @@ package dev.marmot.node.verify;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.LongWork;
-import dev.marmot.node.control.SingleJob;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.runtime.LongWork;
+import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.VerifyReply;
 import dev.marmot.proto.v1.VerifyReport;

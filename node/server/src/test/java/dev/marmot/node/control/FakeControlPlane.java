@@ -1,6 +1,7 @@
 package dev.marmot.node.control;
 
 import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.BarrierReply;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ChangesRequest;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.LongWork;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.Member;

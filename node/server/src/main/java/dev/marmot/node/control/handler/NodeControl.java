@@ -2,7 +2,6 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.control.LongWork;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.event.ChangeEvent;
@@ -10,6 +9,7 @@ import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.reset.Reset;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.start.Starting;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.proto.v1.ChangesRequest;

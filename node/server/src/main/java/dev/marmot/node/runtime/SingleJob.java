@@ -1,5 +1,6 @@
-package dev.marmot.node.control;
+package dev.marmot.node.runtime;
 
+import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.raft.JobThread;
 import java.time.Duration;
