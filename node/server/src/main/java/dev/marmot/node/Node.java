@@ -4,6 +4,8 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.discovery.Discovery;
 import dev.marmot.node.start.FromStore;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -14,7 +16,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,9 +26,11 @@ import org.slf4j.LoggerFactory;
 public final class Node implements RunningNode {
   private static final Logger log = LoggerFactory.getLogger(Node.class);
 
+  private static final long HAND_OVER_MILLIS = 2_000;
+
   private final Parts parts = new Parts();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final AtomicBoolean closed = new AtomicBoolean();
+
   private final ControlPlane control;
 
   private Node(NodeConfig config, Consumer<String> progress) throws IOException {
@@ -101,10 +106,26 @@ public final class Node implements RunningNode {
   }
 
   @Override
-  public void close() {
-    if (closed.compareAndSet(false, true)) {
-      parts.close();
-      ended.complete(null);
+  public synchronized void close() {
+    if (!ended.isDone()) {
+      handOver();
+    }
+    parts.close();
+    ended.complete(null);
+  }
+
+  /** Spares the other nodes an election timeout. */
+  private void handOver() {
+    try {
+      var unused =
+          control
+              .call(ControlGrpc.getDrainMethod(), DrainRequest.getDefaultInstance())
+              .toCompletableFuture()
+              .get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException | RuntimeException e) {
+      log.atDebug().setCause(e).log("leadership not transferred"); // nobody may be there to lead
     }
   }
 }

@@ -14,7 +14,7 @@ public interface RunningNode extends AutoCloseable {
    */
   void awaitTermination() throws InterruptedException;
 
-  /** Stops taking part. Idempotent. */
+  /** Hands leadership to other nodes, for two seconds at most, then stops. Idempotent. */
   @Override
   void close();
 }

@@ -11,14 +11,10 @@ import dev.marmot.node.start.Starting;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,7 +22,6 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code marmot run}: one node, until a signal ends it. Confined to the main thread. */
 final class RunCommand implements Callable<Integer> {
 
-  private static final long HAND_OVER_MILLIS = 2_000;
   private static final Duration SAVE_PATIENCE = Duration.ofMinutes(5);
 
   private final Environment environment;
@@ -135,25 +130,10 @@ final class RunCommand implements Callable<Integer> {
   /** On SIGTERM and SIGINT; the virtual machine then ends with 143 or 130. */
   private static void stop(Logger log, PaneServer pane, RunningNode node) {
     log.atInfo().log("node stopping");
-    handOver(log, node);
+
     pane.close();
     node.close();
     log.atInfo().log("node stopped");
-  }
-
-  /** Others lead on at once, and need not find out that nobody does. */
-  private static void handOver(Logger log, RunningNode node) {
-    try {
-      var unused =
-          node.control()
-              .call(ControlGrpc.getDrainMethod(), DrainRequest.getDefaultInstance())
-              .toCompletableFuture()
-              .get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException | ControlException e) {
-      log.atDebug().setCause(e).log("leadership not transferred"); // nobody may be there to lead
-    }
   }
 
   private static void forget(Thread atExit) {
