@@ -2,6 +2,7 @@ package dev.marmot.node.cli;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.Settings.Setting;
 import io.vertx.core.json.JsonObject;
@@ -45,7 +46,7 @@ final class ConfigCommand {
     final Settings settings() {
       return RunOptions.all(
           RunCommand.spec(environment),
-          file == null ? Map.of() : Map.of(RunOptions.CONFIG, file),
+          file == null ? Map.of() : Map.of(NodeOptions.CONFIG, file),
           environment.variables());
     }
   }

@@ -104,7 +104,7 @@ public final class Main implements Runnable {
   }
 
   static int run(Environment environment, String... args) {
-    Set<String> flags = RunSpec.flags(RunCommand.spec(environment));
+    Set<String> flags = RunSpec.flags();
     String[] words = Arguments.normalize(flags, args);
     return new Main().commandLine(environment, words).execute(words);
   }

@@ -1,31 +1,15 @@
 package dev.marmot.node.cli;
 
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_APPLY_WAIT_MILLIS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_CLUSTER;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_INLINE_LIMIT;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_APPLY_MILLIS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_CHANGE_SET_ROWS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_REMOVED_ROWS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_ROW_BYTES;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_PANE;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SCHEMA_MAX_HOLD;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SHARDS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
-
-import dev.marmot.node.config.Retained;
-import dev.marmot.node.config.Search;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.node.config.NodeOptions;
+import dev.marmot.node.config.NodeOptions.Option;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** The options of {@code marmot run}, as its help shows them. Pure functions. */
+/** The command line of {@code marmot run}, made from {@link NodeOptions}. Pure functions. */
 final class RunSpec {
-  private static final String TRUE_OR_FALSE = "true|false";
-
   private RunSpec() {}
 
   static CommandSpec describe(CommandSpec spec) {
@@ -44,304 +28,30 @@ final class RunSpec {
             .description(
                 "SQLite database file; required. It must exist unless the node joins or restores.")
             .build());
-    value(spec, "db-path", "FILE", "Alternative to FILE.");
-    value(
-        spec,
-        RunOptions.CONFIG,
-        "FILE",
-        "YAML file of options, such as `db-path: /srv/app.db`. Environment variables"
-            + " (MARMOT_DB_PATH) override it, and flags override both.");
-    value(
-        spec,
-        "node-id",
-        "N",
-        "Permanent node id; required. from-hostname uses the host name's trailing number"
-            + " plus one.");
-    value(
-        spec,
-        "bootstrap",
-        "ID@HOST:PORT,...",
-        "Members of a new cluster (IPv6 in brackets), or a discovery source:"
-            + " dns:NAME[:PORT], srv:NAME, file:PATH. This node may be omitted if --bind or"
-            + " --advertise gives its address. Default: a single-node cluster.");
-    value(
-        spec,
-        "bootstrap-expect",
-        "N",
-        "With discovery, nodes 1 to N bootstrap the cluster and others join; default "
-            + Search.DEFAULT_FOUNDERS
-            + ".");
-    joining(spec);
-    addresses(spec);
-    security(spec);
-    more(spec);
-    FeedSpec.describe(spec);
+    NodeOptions.all().forEach(option -> spec.addOption(of(option)));
     return spec;
   }
 
-  private static void joining(CommandSpec spec) {
-    value(
-        spec,
-        "join",
-        "HOST:PORT",
-        "Join a running cluster through any member's Raft address, or a discovery source."
-            + " Requires --bind or --advertise. The node downloads missing data; the database"
-            + " file may be absent or a copy.");
-    flag(
-        spec,
-        "replace",
-        "With --join, replace the member with this id even if it was seen in the last"
-            + " minute. That member exits; its unsent changes stay in its file.");
-    flag(
-        spec,
-        "adopt",
-        "Replace the rows of a replaced or restored database file with the cluster's. A"
-            + " copy of the file is kept.");
-    value(
-        spec,
-        "seed-from",
-        "NODE",
-        "If the databases differ at the first start, use this node's content. A copy of"
-            + " the file is kept. Ignored once the cluster replicates.");
-  }
-
-  private static void addresses(CommandSpec spec) {
-    value(
-        spec,
-        "bind",
-        "HOST:PORT",
-        "Raft listen address; default: all interfaces, on this node's port in" + " --bootstrap.");
-    value(
-        spec,
-        "advertise",
-        "HOST:PORT",
-        "Raft address that other nodes connect to; default: this node's --bootstrap"
-            + " entry, or --bind.");
-  }
-
-  private static void security(CommandSpec spec) {
-    value(
-        spec,
-        "tls-cert",
-        "FILE",
-        "PEM certificate for mutual TLS between nodes; see marmot certs. This file and"
-            + " those below are reloaded when they change.");
-    value(spec, "tls-key", "FILE", "Private key for --tls-cert.");
-    value(spec, "tls-ca", "FILE", "CA certificates that verify other nodes.");
-    value(
-        spec, "tls-name", "PATTERN", "DNS name required in node certificates; default node-{id}.");
-    value(
-        spec,
-        "cluster-secret-file",
-        "FILE",
-        "Shared secret that authenticates nodes; or set MARMOT_CLUSTER_SECRET. It does"
-            + " not encrypt traffic.");
-    flag(
-        spec,
-        "insecure",
-        "Listen beyond loopback without TLS or a secret. Anyone who can connect has full"
-            + " access.");
-    value(spec, "users-file", "FILE", "Users of the control API; see marmot user.");
-    value(
-        spec, "pane-tls-cert", "FILE", "Certificate for the control API, which then requires TLS.");
-    value(spec, "pane-tls-key", "FILE", "Private key for --pane-tls-cert.");
-    value(
-        spec,
-        "pane-client-ca",
-        "FILE",
-        "CA certificates that verify client certificates, which replace passwords.");
-  }
-
-  private static void more(CommandSpec spec) {
-    value(
-        spec,
-        "bind-pane",
-        "HOST:PORT",
-        "Listen address of the control API and web UI; default "
-            + DEFAULT_PANE
-            + ". Beyond loopback, requires AUTH_KEY or --users-file.");
-    value(spec, "raft-path", "DIR", "Store Raft logs in DIR/node-<id>; default: <db-path>-raft.");
-    value(spec, "cluster", "NAME", "Cluster name; default " + DEFAULT_CLUSTER + ".");
-    value(
-        spec,
-        "shards",
-        "N",
-        "Number of shards; default " + DEFAULT_SHARDS + ". Must match on all nodes.");
-    value(
-        spec,
-        "max-log-entries",
-        "N",
-        "Entries that each Raft log retains for lagging nodes; default "
-            + Retained.DEFAULT_LOG_ENTRIES
-            + ".");
-    value(
-        spec,
-        "inline-limit",
-        "BYTES",
-        "Smaller change sets go directly into the order log, saving a round trip; default"
-            + " "
-            + DEFAULT_INLINE_LIMIT
-            + ", 0 disables.");
-    value(
-        spec,
-        "max-change-set-rows",
-        "N",
-        "Transactions replicate atomically up to N rows or 16 MiB; default "
-            + DEFAULT_MAX_CHANGE_SET_ROWS
-            + ".");
-    value(
-        spec,
-        "max-row-bytes",
-        "BYTES",
-        "Larger rows are not replicated (see `marmot held`); default "
-            + DEFAULT_MAX_ROW_BYTES
-            + ". Each node needs 16 times this much heap, at least 128 MiB.");
-    keys(spec);
-    locks(spec);
-    choices(spec);
-  }
-
-  private static void keys(CommandSpec spec) {
-    value(
-        spec,
-        "key-blocks",
-        "on|off",
-        "Give each node separate AUTOINCREMENT keys, so that concurrent inserts do not"
-            + " collide; default on. Must match on all nodes.");
-    value(
-        spec,
-        "key-reserve",
-        "N",
-        "Rows that an AUTOINCREMENT table can take after Marmot crashes, before keys may"
-            + " collide; default "
-            + KeyOwner.LEAST_RESERVE
-            + ". Larger values make keys grow faster.");
-    value(
-        spec,
-        "inserted-twice",
-        "keep-last|keep-both",
-        "Policy when SQLite assigns the same INTEGER PRIMARY KEY on two nodes. keep-last"
-            + " (default) moves the earlier row to the conflict log; keep-both renumbers the"
-            + " later row. Must match on all nodes.");
-  }
-
-  private static void locks(CommandSpec spec) {
-    value(
-        spec,
-        "max-apply-millis",
-        "N",
-        "Target limit on write lock time per apply transaction, followed by an equal"
-            + " pause; default "
-            + DEFAULT_MAX_APPLY_MILLIS
-            + ". The limit is five times higher after ten seconds without local writes.");
-    value(
-        spec,
-        "apply-wait-millis",
-        "N",
-        "Maximum wait for a busy application's next commit before applying remote"
-            + " changes; default "
-            + DEFAULT_APPLY_WAIT_MILLIS
-            + ", 0 disables.");
-  }
-
-  private static void choices(CommandSpec spec) {
-    value(
-        spec,
-        "replicate-schema",
-        "on|hold|off",
-        "Replicate schema changes; default on. With hold, remote changes wait for marmot"
-            + " schema apply. Set off on all nodes or none.");
-    value(
-        spec,
-        "schema-max-hold",
-        "TIME",
-        "Maximum write lock time for a remote schema change, at least 10ms; default "
-            + DEFAULT_SCHEMA_MAX_HOLD.toSeconds()
-            + "s. Larger tables are converted in steps.");
-    value(
-        spec,
-        "max-removed-rows",
-        "N",
-        "Circuit breaker: stop applying if a change set would remove more than N rows"
-            + " that violate a constraint; default "
-            + DEFAULT_MAX_REMOVED_ROWS
-            + ", 0 disables. See marmot removals.");
-    value(
-        spec,
-        "verify-every",
-        "TIME",
-        "Interval between automatic `marmot verify` runs; default "
-            + DEFAULT_VERIFY_EVERY.toHours()
-            + "h, 0 disables.");
-    values(
-        spec,
-        "exclude",
-        "PATTERN,...",
-        "Tables not to replicate, such as sessions,cache_* (case-insensitive GLOB)."
-            + " Repeatable. Must match on all nodes.");
-    conflictLog(spec);
-    value(spec, "otlp-url", "URL", "Also push metrics to this OpenTelemetry collector.");
-    value(spec, "log-level", "LEVEL", "error, warn, info or debug; default info.");
-    value(spec, "log-format", "text|json", "Log format; default text.");
-    flag(spec, "follow", "Start only the control API and wait for `marmot join`.");
-    flag(spec, "cleanup", "Run marmot cleanup on the file and exit.");
-    optional(
-        spec,
-        "replicate",
-        "NAME,...",
-        "Deprecated and ignored. All tables replicate except those in --exclude.");
-  }
-
-  private static void conflictLog(CommandSpec spec) {
-    value(
-        spec,
-        "max-conflicts",
-        "N",
-        "Conflict log capacity; default "
-            + StoreOptions.DEFAULT_CONFLICT_ROWS
-            + ". Must match on all nodes. Beyond it, entries without a lost row are evicted"
-            + " first, then lost rows move to the conflict archive.");
-    value(
-        spec,
-        "max-conflict-archive-mb",
-        "N",
-        "Conflict archive limit in MiB; default "
-            + Retained.DEFAULT_CONFLICT_ARCHIVE_MB
-            + ". The node warns at three quarters. Above the limit, it deletes the oldest file"
-            + " after an hour of warnings.");
-  }
-
-  private static OptionSpec.Builder option(String name, String label, String description) {
-    return OptionSpec.builder("--" + name)
-        .type(String.class)
-        .arity("1")
-        .paramLabel(label)
-        .description(description);
-  }
-
-  static void value(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(option(name, label, description).build());
-  }
-
-  /** May be given several times; joined by commas. */
-  static void values(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(option(name, label, description).type(String[].class).build());
-  }
-
   /** Reads as a text what picocli would read as a boolean; see {@link Arguments}. */
-  static void flag(CommandSpec spec, String name, String description) {
-    optional(spec, name, TRUE_OR_FALSE, description);
-  }
-
-  private static void optional(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(option(name, label, description).arity("0..1").fallbackValue("true").build());
+  private static OptionSpec of(Option option) {
+    OptionSpec.Builder one =
+        OptionSpec.builder("--" + option.name())
+            .type(String.class)
+            .arity("1")
+            .paramLabel(option.label())
+            .description(option.description());
+    return switch (option.arity()) {
+      case ONE -> one.build();
+      case MANY -> one.type(String[].class).build();
+      case OPTIONAL -> one.arity("0..1").fallbackValue("true").build();
+    };
   }
 
   /** The options that need no value. */
-  static Set<String> flags(CommandSpec spec) {
-    return spec.options().stream()
-        .filter(option -> option.paramLabel().equals(TRUE_OR_FALSE))
-        .map(OptionSpec::longestName)
+  static Set<String> flags() {
+    return NodeOptions.all().stream()
+        .filter(Option::isFlag)
+        .map(option -> "--" + option.name())
         .collect(Collectors.toUnmodifiableSet());
   }
 }

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.Load;
@@ -36,9 +35,9 @@ class DistributionTest {
   }
 
   private static NodeConfig config(Map<String, String> environment, Map<String, String> options) {
-    Set<String> names = Set.of("node-id", "db-path", "bootstrap", "bind-pane", "insecure");
+
     return NodeConfigLoader.load(
-        Settings.of(options, environment, Map.of(), "", names).values(), environment);
+        Settings.read(options, environment, name -> "").values(), environment);
   }
 
   @Test

@@ -1,10 +1,14 @@
 package dev.marmot.node.config;
 
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * The options of a node by name, each with where it was said: on the command line, which counts
@@ -26,20 +30,31 @@ public record Settings(Map<String, Setting> all) {
   }
 
   /**
-   * Joins them.
+   * Joins them, and reads the configuration file that the options or the environment name.
    *
-   * @param names of all options
-   * @param file what the configuration file says
-   * @param source what that file is called
+   * @param hint what to append to the complaint about an unknown key of that file
+   * @throws InvalidConfigException when the file cannot be used
    */
-  public static Settings of(
-      Map<String, String> options,
-      Map<String, String> environment,
-      Map<String, String> file,
-      String source,
-      Set<String> names) {
+  public static Settings read(
+      Map<String, String> options, Map<String, String> environment, UnaryOperator<String> hint) {
+    String file =
+        options.getOrDefault(
+            NodeOptions.CONFIG, environment.getOrDefault(variable(NodeOptions.CONFIG), ""));
+    Map<String, String> inFile = file.isEmpty() ? Map.of() : ConfigFile.read(Path.of(file));
+    Set<String> names = NodeOptions.names();
     Map<String, Setting> all = new HashMap<>();
-    file.forEach((name, value) -> all.put(name, new Setting(value, source)));
+    List<ConfigFault> unknown = new ArrayList<>();
+    inFile.forEach(
+        (name, value) -> {
+          all.put(name, new Setting(value, file));
+          if (!names.contains(name)) {
+            unknown.add(
+                new ConfigFault(name, "is not an option of marmot run" + hint.apply(name), value));
+          }
+        });
+    if (!unknown.isEmpty()) {
+      throw new InvalidConfigException(unknown);
+    }
     for (String name : names) {
       String variable = variable(name);
       String value = environment.get(variable);

@@ -1,18 +1,18 @@
-package dev.marmot.node.cli;
+package dev.marmot.node.config;
 
-import static dev.marmot.node.cli.RunSpec.flag;
-import static dev.marmot.node.cli.RunSpec.value;
-import static dev.marmot.node.cli.RunSpec.values;
+import static dev.marmot.node.config.NodeOptions.flag;
+import static dev.marmot.node.config.NodeOptions.value;
+import static dev.marmot.node.config.NodeOptions.values;
 
 import dev.marmot.node.archive.KeepPolicy;
-import dev.marmot.node.config.FeedOptions;
-import picocli.CommandLine.Model.CommandSpec;
+import dev.marmot.node.config.NodeOptions.Option;
+import java.util.List;
 
 /** The options of {@code marmot run} for the change feed and the snapshot store. Pure functions. */
 final class FeedSpec {
   private FeedSpec() {}
 
-  static void describe(CommandSpec spec) {
+  static void describe(List<Option> spec) {
     flag(
         spec,
         "feed",
@@ -38,7 +38,7 @@ final class FeedSpec {
     former(spec);
   }
 
-  private static void store(CommandSpec spec) {
+  private static void store(List<Option> spec) {
     value(
         spec,
         "snapshot-store",
@@ -74,7 +74,7 @@ final class FeedSpec {
         "At the first start, restore a missing database file from this snapshot store.");
   }
 
-  private static void former(CommandSpec spec) {
+  private static void former(List<Option> spec) {
     flag(spec, "enable-snapshot", "Same as --restore-from with the URL of --snapshot-store.");
     flag(spec, "save-snapshot", "Start, save a snapshot to --snapshot-store, and exit.");
     value(
