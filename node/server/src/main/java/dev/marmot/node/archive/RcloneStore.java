@@ -2,6 +2,7 @@ package dev.marmot.node.archive;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.raft.file.FileTrees;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,9 +26,11 @@ final class RcloneStore implements ObjectStore {
 
   private final RcloneRemote remote;
   private final Optional<String> password;
+  private final Map<String, String> environment;
 
   RcloneStore(RcloneRemote remote, Map<String, String> environment) {
     this.remote = remote;
+    this.environment = Map.copyOf(environment);
     this.password = Optional.ofNullable(environment.get(PASSWORD));
   }
 
@@ -97,15 +100,16 @@ final class RcloneStore implements ObjectStore {
   }
 
   /** What it says goes to files, so that waiting for it can be interrupted. */
-  private static String execute(
-      Map<String, String> settings, List<String> input, String... arguments) throws IOException {
+  private String execute(Map<String, String> settings, List<String> input, String... arguments)
+      throws IOException {
     Path said = Files.createTempDirectory("marmot-rclone-");
     try {
       ProcessBuilder rclone =
-          new ProcessBuilder(Stream.concat(Stream.of("rclone"), Stream.of(arguments)).toList())
+          new ProcessBuilder(Stream.concat(Stream.of(program()), Stream.of(arguments)).toList())
               .redirectInput(Files.write(said.resolve("in"), input).toFile())
               .redirectOutput(said.resolve("out").toFile())
               .redirectError(said.resolve("err").toFile());
+      rclone.environment().putAll(environment);
       rclone.environment().putAll(settings);
       int code = await(rclone);
       if (code != 0 && !(code == NO_DIRECTORY && arguments[0].equals("lsf"))) {
@@ -120,6 +124,17 @@ final class RcloneStore implements ObjectStore {
     } finally {
       FileTrees.delete(said);
     }
+  }
+
+  /** Java searches only the PATH of the process, and an embedded node may have its own. */
+  private String program() {
+    return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
+        .filter(directory -> !directory.isEmpty())
+        .map(directory -> Path.of(directory, "rclone"))
+        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
+        .findFirst()
+        .map(Path::toString)
+        .orElse("rclone");
   }
 
   private static int await(ProcessBuilder rclone) throws IOException {

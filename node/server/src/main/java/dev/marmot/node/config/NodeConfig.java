@@ -8,7 +8,6 @@ import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.schema.TablePatterns;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +38,7 @@ public record NodeConfig(
     PeerSecurity security,
     Retained retained,
     FeedConfig feed,
-    Optional<URI> otlp,
+    Optional<OtlpTarget> otlp,
     Map<String, String> options,
     List<String> notes) {
   public NodeConfig {

@@ -86,7 +86,8 @@ public final class NodeConfigLoader {
     PeerSecurity peers = security.peers(self, bind);
     int shards = values.number("shards", DEFAULT_SHARDS, 1, MOST_SHARDS);
     Retained retained = new Retained(values);
-    Optional<URI> otlp = values.read("otlp-url", NodeConfigLoader::url);
+    Optional<OtlpTarget> otlp =
+        values.read("otlp-url", text -> OtlpTarget.of(url(text), environment));
     ReplicationConfig replication = replication();
     FeedOptions feedOptions = new FeedOptions(values, environment);
     FeedConfig feed = feedOptions.read(replication.schema());

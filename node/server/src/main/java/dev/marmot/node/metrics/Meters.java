@@ -1,10 +1,12 @@
 package dev.marmot.node.metrics;
 
+import dev.marmot.node.config.OtlpTarget;
 import dev.marmot.node.replication.Timings;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -16,7 +18,6 @@ import io.micrometer.core.instrument.distribution.ValueAtPercentile;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -67,10 +68,10 @@ public final class Meters implements Timings, AutoCloseable {
    * @param database the SQLite file, for its size
    * @param otlp a collector of OpenTelemetry, which is sent everything until this is closed
    */
-  public Meters(int self, Path database, Optional<URI> otlp) {
+  public Meters(int self, Path database, Optional<OtlpTarget> otlp) {
     this.self = self;
     // Before the first meter: a registry knows nothing of what was counted before it came.
-    otlp.ifPresent(url -> registry.add(OtlpPush.start(self, url, () -> look.run())));
+    otlp.ifPresent(target -> registry.add(OtlpPush.start(self, target, () -> look.run())));
     this.state = new StateMeters(registry, database);
     this.feed = new FeedMeters(registry);
     for (Step step : Step.values()) {
