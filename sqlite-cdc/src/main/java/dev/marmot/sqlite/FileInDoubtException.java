@@ -15,10 +15,16 @@ public final class FileInDoubtException extends RuntimeException {
    * @param what happened, as in {@code app.db was deleted}
    */
   public FileInDoubtException(String what) {
-    super(
+    this(
+        what,
         ("cannot continue: %s while Marmot ran, so nothing is replicated; see `marmot reset`, or"
                 + " put the right file back and start this node again")
             .formatted(what));
+  }
+
+  /** For a cause that has another remedy. */
+  public FileInDoubtException(String what, String message) {
+    super(message);
     this.what = what;
   }
 

@@ -51,6 +51,7 @@ public final class ApplicationTransactions {
   private final Supplier<WalLocks> locks;
   private final LongSupplier clock;
   private final BooleanSupplier embedded;
+  private final Runnable locksHold;
   private final Set<Long> longRunning = new HashSet<>();
   private Set<Long> reading = Set.of();
   private long readingSince;
@@ -64,15 +65,20 @@ public final class ApplicationTransactions {
   private volatile ToIntFunction<IntSupplier> withoutSnapshot = IntSupplier::getAsInt;
 
   ApplicationTransactions(Path database) {
-    this(() -> WalLocks.read(database), System::nanoTime, () -> EMBEDDED.contains(database));
+    this(
+        () -> WalLocks.read(database),
+        System::nanoTime,
+        () -> EMBEDDED.contains(database),
+        () -> SqliteCopies.check(database));
   }
 
   ApplicationTransactions(Supplier<WalLocks> locks, LongSupplier nanos) {
-    this(locks, nanos, () -> false);
+    this(locks, nanos, () -> false, () -> {});
   }
 
   private ApplicationTransactions(
-      Supplier<WalLocks> locks, LongSupplier nanos, BooleanSupplier embedded) {
+      Supplier<WalLocks> locks, LongSupplier nanos, BooleanSupplier embedded, Runnable locksHold) {
+    this.locksHold = locksHold;
     this.embedded = embedded;
     this.locks = locks;
     this.clock = nanos;
@@ -126,6 +132,7 @@ public final class ApplicationTransactions {
 
   /** The applier is about to commit: see {@link WriteTurn#confirm}. */
   public void confirmApply() {
+    locksHold.run();
     WriteTurn turn = applying;
     if (turn != null) {
       turn.confirm();

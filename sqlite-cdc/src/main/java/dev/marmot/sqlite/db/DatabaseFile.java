@@ -58,6 +58,7 @@ public final class DatabaseFile {
 
   private Connection connect(boolean readOnly) {
     check();
+    SqliteCopies.check(path);
     SQLiteConfig config = new SQLiteConfig();
     config.resetOpenMode(SQLiteOpenMode.CREATE);
     config.setOpenMode(SQLiteOpenMode.NOMUTEX); // the driver locks the connection for each call

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.capture.CommitWatch;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.SqliteCopies;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -158,9 +159,9 @@ public final class FileWatch implements AutoCloseable {
 
   /** Throws when the file is in doubt, now or since an earlier look. */
   private void check() {
-    FileInDoubtException before = doubt;
-    if (before != null) {
-      throw before;
+    Optional<FileInDoubtException> before = doubt();
+    if (before.isPresent()) {
+      throw before.get();
     }
     Optional<String> found = found();
     if (found.isPresent()) {
@@ -257,7 +258,11 @@ public final class FileWatch implements AutoCloseable {
 
   /** Why the file is in doubt; empty when it is not. */
   public Optional<FileInDoubtException> doubt() {
-    return Optional.ofNullable(doubt);
+    return Optional.ofNullable(doubt)
+        .or(
+            () ->
+                SqliteCopies.fault(database)
+                    .map(why -> doubt(new FileInDoubtException("SQLite was loaded twice", why))));
   }
 
   private synchronized Optional<String> found() {

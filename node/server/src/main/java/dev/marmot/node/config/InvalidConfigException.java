@@ -16,6 +16,7 @@ public final class InvalidConfigException extends RuntimeException {
     this.faults = List.copyOf(faults);
   }
 
+  /** Returns one fault for each option that cannot be used; never empty. */
   public List<ConfigFault> faults() {
     return faults;
   }

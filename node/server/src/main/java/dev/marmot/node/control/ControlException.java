@@ -2,7 +2,10 @@ package dev.marmot.node.control;
 
 import io.grpc.Status;
 
-/** A request to the control pane that was not done; {@link Kind} says whether to repeat it. */
+/**
+ * A call to a node failed. The message gives reason and remedy; {@link Kind} says whether to repeat
+ * it.
+ */
 public final class ControlException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -18,6 +21,7 @@ public final class ControlException extends RuntimeException {
     this.kind = kind;
   }
 
+  /** Returns why the call failed, which decides whether a retry is safe. */
   public Kind kind() {
     return kind;
   }

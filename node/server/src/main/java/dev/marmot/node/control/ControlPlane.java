@@ -50,7 +50,13 @@ public interface ControlPlane {
    * Returns when this node replicates; throws, with the reasons, when it does not within this time.
    */
   default void awaitReady(Duration limit) throws InterruptedException {
+    awaitReady(limit, () -> {});
+  }
+
+  /** The same; {@code check} runs before each attempt and ends the wait by throwing. */
+  default void awaitReady(Duration limit, Runnable check) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
+    check.run();
     Readiness readiness = readiness();
     while (!readiness.ready()) {
       if (System.nanoTime() - deadline > 0) {
@@ -60,6 +66,7 @@ public interface ControlPlane {
                 .formatted(limit.toMillis(), String.join("; ", readiness.reasons())));
       }
       Thread.sleep(20); // nobody tells when a majority is there
+      check.run();
       readiness = readiness();
     }
   }

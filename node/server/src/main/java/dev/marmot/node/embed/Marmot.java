@@ -3,8 +3,9 @@ package dev.marmot.node.embed;
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.Faults;
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ChangesRequest;
@@ -16,70 +17,157 @@ import dev.marmot.proto.v1.PositionRequest;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.WaitRequest;
+import dev.marmot.raft.JobThread;
 import dev.marmot.sqlite.db.ApplicationTransactions;
+import dev.marmot.sqlite.db.DatabaseFileException;
+import dev.marmot.sqlite.db.SqliteCopies;
+import dev.marmot.sqlite.db.SqliteVersion;
 import io.grpc.MethodDescriptor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A node inside this process, for applications on the JVM. The application goes on using its SQLite
- * file as before, with any driver. Thread-safe.
+ * A Marmot node inside this process. The application keeps using its SQLite file through its own
+ * connections. Thread-safe.
  *
- * <p>Calls that fail throw a {@link ControlException}; its kind says whether to repeat them.
+ * <p>The process must have one copy of SQLite: the application and this library must get
+ * sqlite-jdbc from the same class loader. If a second copy is loaded later, the node stops using
+ * the file.
+ *
+ * <p>Every method except {@link #open} and {@link #close} throws a {@link ControlException} when it
+ * fails; its {@linkplain ControlException#kind kind} says whether to retry. The kind is {@link
+ * Kind#UNAVAILABLE} after {@link #close}. It is {@link Kind#FAILED} after the node has stopped
+ * itself, for example because it was removed from the cluster or found a second SQLite. Only
+ * methods that declare {@link InterruptedException} respond to interrupts.
  */
 public final class Marmot implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Marmot.class);
 
   private final RunningNode node;
   private final Path database;
+  private final boolean guarded;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile @Nullable Throwable failure;
 
-  private Marmot(RunningNode node, Path database) {
+  private Marmot(RunningNode node, Path database, boolean guarded) {
     this.node = node;
     this.database = database;
+    this.guarded = guarded;
     ApplicationTransactions.embedded(database, true);
   }
 
   /**
-   * Starts a node. Returns as soon as its parts run; {@link #awaitReady} returns when it
-   * replicates.
+   * Starts a node with an empty environment.
    *
-   * @param options of {@code marmot run}, by name without dashes, such as {@code db-path}
-   * @throws dev.marmot.node.config.InvalidConfigException when they cannot be used
-   * @throws IllegalStateException when the node cannot start, with the reason
+   * @param options as for {@link #open(Map, Map)}
+   * @return the running node, which the caller must close
+   * @throws dev.marmot.node.config.InvalidConfigException if an option is missing or invalid
+   * @throws IllegalStateException if the node cannot start; the message gives reason and remedy
    */
   public static Marmot open(Map<String, String> options) {
     return open(options, Map.of());
   }
 
   /**
-   * The same with secrets.
+   * Starts a node. Blocks, without a time limit, while the node discovers its peers, downloads or
+   * restores a database, or installs its triggers. It does not wait for a quorum; {@link
+   * #awaitReady} does.
    *
-   * @param environment what {@code marmot run} would read in its own, such as the secrets of sinks
+   * @param options the options of {@code marmot run} without dashes, such as {@code node-id} and
+   *     {@code db-path}. Unknown options, and those for the control API and for logging, are
+   *     ignored with a warning. {@code allow-second-sqlite=true} turns off the check for a second
+   *     SQLite, which is safe only if that copy never opens this file
+   * @param environment read in place of the process's environment: secrets, and options such as
+   *     {@code MARMOT_NODE_ID}. rclone and the OpenTelemetry exporter get it on top of the
+   *     process's
+   * @return the running node, which the caller must close
+   * @throws dev.marmot.node.config.InvalidConfigException if an option is missing or invalid
+   * @throws IllegalStateException if the node cannot start, for example because SQLite is too old
+   *     or loaded twice; the message gives reason and remedy
    */
   public static Marmot open(Map<String, String> options, Map<String, String> environment) {
-    NodeConfig config = NodeConfigLoader.load(options, environment);
-    return new Marmot(Node.start(config, progress -> {}), config.database());
+    EmbeddedOptions given = EmbeddedOptions.read(options, environment);
+    given.warnings().forEach(warning -> log.atWarn().log(warning));
+    Marmot marmot = start(given.config(), !given.allowSecondSqlite());
+    JobThread.daemon(given.config().self() + "-supervisor", marmot::closeOnFailure).start();
+    return marmot;
+  }
+
+  private static Marmot start(NodeConfig config, boolean guarded) {
+    Path database = config.database();
+    if (guarded) {
+      SqliteCopies.guard(database);
+    }
+    RunningNode node = null;
+    try {
+      checkSqlite(database);
+      node = Node.start(config, step -> log.atDebug().addKeyValue("step", step).log("starting"));
+      return new Marmot(node, database, guarded);
+    } finally {
+      if (guarded && node == null) {
+        SqliteCopies.release(database);
+      }
+    }
+  }
+
+  private static void checkSqlite(Path database) {
+    try {
+      SqliteVersion.check().ifPresent(warning -> log.atWarn().log(warning));
+      SqliteCopies.check(database);
+    } catch (DatabaseFileException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  /** A node that has failed must not go on voting. A sidecar exits then. */
+  private void closeOnFailure() {
+    try {
+      node.awaitTermination();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (IllegalStateException e) {
+      failure = e;
+      close();
+    }
   }
 
   /**
-   * Returns when this node replicates.
+   * Blocks until this node replicates, which needs a quorum. The first start of a cluster needs all
+   * of its nodes. The application may use the file before that.
    *
-   * @throws ControlException when it does not within this time, with the reasons
+   * @param limit how long to wait
+   * @throws ControlException {@link Kind#TIMEOUT} if the node is not ready in time; the message
+   *     lists the reasons
+   * @throws InterruptedException if the thread is interrupted while it waits
    */
   public void awaitReady(Duration limit) throws InterruptedException {
-    node.control().awaitReady(limit);
+    node.control().awaitReady(limit, this::checkRunning);
   }
 
-  /** What {@code marmot status} shows. */
+  /**
+   * Reports this node's state. Reads the file, but waits for no other node.
+   *
+   * @return what {@code marmot status} shows
+   */
   public StatusReply status() {
     return call(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
   }
 
   /**
-   * Returns when everything that was committed anywhere before is visible in this node's file, and
-   * its own commits are on the others.
+   * Blocks until every transaction that was committed on any node before this call is visible in
+   * this node's file, and this node's commits are on the others. All nodes must be reachable.
+   *
+   * @param limit how long to wait, at most one hour; less than a millisecond means 30 seconds
+   * @throws ControlException {@link Kind#TIMEOUT} if that is not confirmed in time, which is safe
+   *     to retry; {@link Kind#INVALID} if the limit is negative or too long
    */
   public void barrier(Duration limit) {
     BarrierRequest request = BarrierRequest.newBuilder().setTimeoutMillis(limit.toMillis()).build();
@@ -87,22 +175,41 @@ public final class Marmot implements AutoCloseable {
   }
 
   /**
-   * Where this node stands once everything is ordered that the application has committed. Whoever
-   * waits for it on another node finds it there.
+   * Blocks, for at most 30 seconds, until a quorum has ordered everything that the application has
+   * committed to this file.
+   *
+   * @return a position that includes those commits; pass it to {@link #await} on another node to
+   *     read them there
+   * @throws ControlException {@link Kind#TIMEOUT} if they are not ordered in time. They stay in the
+   *     file and replicate later, so retry this call, not the transaction
    */
   public long position() {
     return call(ControlGrpc.getPositionMethod(), PositionRequest.getDefaultInstance())
         .getPosition();
   }
 
-  /** Returns when this node's file stands at a position or later. */
+  /**
+   * Blocks until this node's file has reached a position.
+   *
+   * @param position from {@link #position} on any node of the cluster
+   * @param limit how long to wait, at most one hour; less than a millisecond means 30 seconds
+   * @throws ControlException {@link Kind#TIMEOUT} if it is not reached in time, which is safe to
+   *     retry; {@link Kind#INVALID} if the limit is negative or too long
+   */
   public void await(long position, Duration limit) {
     WaitRequest request =
         WaitRequest.newBuilder().setPosition(position).setTimeoutMillis(limit.toMillis()).build();
     var unused = call(ControlGrpc.getWaitMethod(), request);
   }
 
-  /** The conflict log: entries with a larger id, oldest first, read page by page. */
+  /**
+   * Reads this node's conflict log. The stream reads further pages from the file while it is
+   * consumed, so its operations can throw, too. It need not be closed.
+   *
+   * @param after the id of the last entry already seen; 0 for all
+   * @return the entries with a larger id, oldest first
+   * @throws ControlException {@link Kind#INVALID} if the id is negative
+   */
   public Stream<ConflictEntry> conflicts(long after) {
     return Stream.iterate(
             page(after),
@@ -112,14 +219,26 @@ public final class Marmot implements AutoCloseable {
   }
 
   /**
-   * Tells a listener of the events of the change feed, on the calling thread, until that is
-   * interrupted, the listener throws, or the node closes. It needs the option {@code feed}.
+   * Passes the change feed to a listener, in order and on the calling thread. Blocks without a time
+   * limit and ends only by throwing: when the thread is interrupted, the listener throws or the
+   * node closes. Requires the option {@code feed}.
    *
-   * @param request where to begin, and what is wanted
+   * @param request where to begin, and which tables and operations to include
+   * @param listener receives each event; a slow one does not delay replication
+   * @throws ControlException {@link Kind#GONE} if the feed no longer has the next event; {@link
+   *     Kind#INVALID} if the request is wrong
+   * @throws InterruptedException if the thread is interrupted
    */
   public void watch(ChangesRequest request, Consumer<ChangeEvent> listener)
       throws InterruptedException {
-    node.control().changes(request, events -> events.forEach(listener));
+    checkRunning();
+    node.control()
+        .changes(
+            request,
+            events -> {
+              checkRunning();
+              events.forEach(listener);
+            });
   }
 
   private ConflictsReply page(long after) {
@@ -128,13 +247,46 @@ public final class Marmot implements AutoCloseable {
   }
 
   private <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
-    return node.control().answer(method, request);
+    checkRunning();
+    try {
+      return node.control().answer(method, request);
+    } catch (RuntimeException e) {
+      checkRunning(); // the better explanation, if there is one
+      throw Faults.of(e);
+    }
   }
 
-  /** Stops taking part. The application may go on writing; that is sent after the next start. */
+  private void checkRunning() {
+    Throwable stopped = failure;
+    if (stopped != null) {
+      throw new ControlException(Kind.FAILED, String.valueOf(stopped.getMessage()), stopped);
+    }
+    if (closed.get()) {
+      throw new ControlException(
+          Kind.UNAVAILABLE, "cannot use this node: it is closed; open a new one");
+    }
+    Optional<String> fault = SqliteCopies.fault(database);
+    if (fault.isPresent()) {
+      throw new ControlException(Kind.FAILED, fault.get());
+    }
+  }
+
+  /**
+   * Hands leadership to other nodes, waiting up to two seconds for that, then stops the node and
+   * blocks until its threads have let go of the file. Idempotent.
+   *
+   * <p>It does not wait for unsent commits; call {@link #position} first for that. They, and
+   * whatever the application writes later, replicate after the next start.
+   */
   @Override
   public void close() {
+    boolean first = closed.compareAndSet(false, true);
     node.close();
-    ApplicationTransactions.embedded(database, false);
+    if (first) {
+      ApplicationTransactions.embedded(database, false);
+      if (guarded) {
+        SqliteCopies.release(database);
+      }
+    }
   }
 }
