@@ -21,6 +21,8 @@ import java.util.function.Supplier;
  * @param join whether a directory without logs waits to be added to a running cluster ({@link
  *     RaftNode#add}); the members are then only whom to call. A directory that was in use goes on
  * @param trust how nodes recognise each other
+ * @param largeEntries whether entries may have 2 MiB, as in format 1. It costs each log that much
+ *     memory, and must be set on all members if one log holds such an entry
  */
 public record RaftOptions(
     String cluster,
@@ -33,7 +35,8 @@ public record RaftOptions(
     Map<String, PeerHandler> handlers,
     Supplier<Retention> retention,
     boolean join,
-    Trust trust) {
+    Trust trust,
+    boolean largeEntries) {
   public RaftOptions {
     members = List.copyOf(members);
     handlers = Map.copyOf(handlers);
@@ -59,28 +62,66 @@ public record RaftOptions(
         handlers,
         () -> Retention.DEFAULT,
         false,
-        Trust.NONE);
+        Trust.NONE,
+        false);
   }
 
   /** The same with other limits on what logs keep. */
   public RaftOptions withRetention(Supplier<Retention> other) {
     return new RaftOptions(
-        cluster, self, members, bindHost, bindPort, directory, shards, handlers, other, join,
-        trust);
+        cluster,
+        self,
+        members,
+        bindHost,
+        bindPort,
+        directory,
+        shards,
+        handlers,
+        other,
+        join,
+        trust,
+        largeEntries);
   }
 
   /** The same, waiting to be added to a running cluster. */
   public RaftOptions joining() {
     return new RaftOptions(
-        cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, true,
-        trust);
+        cluster,
+        self,
+        members,
+        bindHost,
+        bindPort,
+        directory,
+        shards,
+        handlers,
+        retention,
+        true,
+        trust,
+        largeEntries);
   }
 
   /** The same with another way to recognise nodes. */
   public RaftOptions withTrust(Trust other) {
     return new RaftOptions(
+        cluster,
+        self,
+        members,
+        bindHost,
+        bindPort,
+        directory,
+        shards,
+        handlers,
+        retention,
+        join,
+        other,
+        largeEntries);
+  }
+
+  /** The same with or without room for the entries of format 1. */
+  public RaftOptions withLargeEntries(boolean large) {
+    return new RaftOptions(
         cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, join,
-        other);
+        trust, large);
   }
 
   /** Who this node is to the others. */

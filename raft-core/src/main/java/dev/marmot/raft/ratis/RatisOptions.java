@@ -22,6 +22,9 @@ final class RatisOptions {
 
   static final int MAX_ENTRY_BYTES = APPENDER_BUFFER_BYTES - (16 << 10);
 
+  /** The same in format 1. Ratis can neither read nor send an entry above its buffer. */
+  private static final int LARGE_BUFFER_BYTES = 2 << 20;
+
   private RatisOptions() {}
 
   static RaftProperties properties(RaftOptions options) {
@@ -29,8 +32,9 @@ final class RatisOptions {
     network(properties);
     storage(properties, options.directory());
     elections(properties);
-    log(properties);
-    appender(properties);
+    int bufferBytes = options.largeEntries() ? LARGE_BUFFER_BYTES : APPENDER_BUFFER_BYTES;
+    log(properties, bufferBytes);
+    appender(properties, bufferBytes);
     snapshots(properties);
     limits(properties);
     return properties;
@@ -68,7 +72,7 @@ final class RatisOptions {
     RaftServerConfigKeys.setStagingTimeout(properties, millis(15_000));
   }
 
-  private static void log(RaftProperties properties) {
+  private static void log(RaftProperties properties, int bufferBytes) {
     RaftServerConfigKeys.Log.setUseMemory(properties, false);
     // With composing on, a follower begins a batch only after the fsync of the one before: three to
     // four times fewer commits with 16 groups.
@@ -81,7 +85,7 @@ final class RatisOptions {
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf(64 << 10));
     // Direct memory of each group; must hold the largest batch and its frame.
     RaftServerConfigKeys.Log.setWriteBufferSize(
-        properties, SizeInBytes.valueOf(APPENDER_BUFFER_BYTES + 4096));
+        properties, SizeInBytes.valueOf(bufferBytes + 4096));
     // Acknowledged means synced: neither of the two short cuts.
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(properties, false);
@@ -92,9 +96,9 @@ final class RatisOptions {
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
   }
 
-  private static void appender(RaftProperties properties) {
+  private static void appender(RaftProperties properties, int bufferBytes) {
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
-        properties, SizeInBytes.valueOf(APPENDER_BUFFER_BYTES));
+        properties, SizeInBytes.valueOf(bufferBytes));
     // A leader tries again to reach a member that is down. The default waits up to 5 s, and so long
     // a member that is back does not know its leaders.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 300ms,1000000000");

@@ -183,7 +183,8 @@ final class TestCluster implements AutoCloseable {
         Map.of("echo", echo.to(Audience.ANYBODY), "silence", silence),
         () -> retention,
         false,
-        Trust.NONE);
+        Trust.NONE,
+        false);
   }
 
   void start(int... ids) throws IOException {
@@ -210,7 +211,8 @@ final class TestCluster implements AutoCloseable {
             all.handlers(),
             all.retention(),
             true,
-            all.trust());
+            all.trust(),
+            all.largeEntries());
     start(some);
   }
 
@@ -228,7 +230,8 @@ final class TestCluster implements AutoCloseable {
         all.handlers(),
         all.retention(),
         false,
-        all.trust());
+        all.trust(),
+        all.largeEntries());
   }
 
   /** Where Raft of a node believes to reach the members of a log. */

@@ -15,7 +15,11 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.Trust;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +54,21 @@ class PeerServiceTest {
 
   private PeerLink link(NodeId node, PeerServer server) {
     return new PeerLink(of("test", TWO), new Member(node, "127.0.0.1", server.port()), timer);
+  }
+
+  @Test
+  void aGrpcServer_isReportedAsANodeOfFormatOne() throws Exception {
+    try (ServerSocket old = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+        PeerLink link =
+            new PeerLink(
+                of("test", TWO), new Member(ONE, "127.0.0.1", old.getLocalPort()), timer)) {
+      CompletableFuture<ByteString> call = link.call("hello", ByteString.EMPTY, PATIENCE);
+      try (Socket caller = old.accept()) {
+        caller.getOutputStream().write(HexFormat.of().parseHex("00000604000000000000037fffffff"));
+
+        assertThatThrownBy(call::join).hasMessageContaining("its version is incompatible");
+      }
+    }
   }
 
   @Test
