@@ -52,6 +52,22 @@ public record CapturedChanges(
         checksums);
   }
 
+  /** The same for a cluster that does not know {@link #unfinished}. */
+  public CapturedChanges withoutUnfinished() {
+    return new CapturedChanges(
+        rows,
+        maxSeq,
+        newest,
+        base,
+        schemaVersion,
+        file,
+        complete,
+        schema,
+        atMillis,
+        false,
+        checksums);
+  }
+
   /** Rows of a schema that nobody changed. */
   public CapturedChanges(
       List<RowImage> rows,

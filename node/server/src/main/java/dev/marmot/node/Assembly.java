@@ -9,6 +9,7 @@ import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.discovery.RollCall;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.TurnDealer;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
@@ -34,6 +35,8 @@ import dev.marmot.node.start.FirstStart;
 import dev.marmot.node.start.Startup;
 import dev.marmot.node.start.Startup.Prepared;
 import dev.marmot.node.start.Version;
+import dev.marmot.node.upgrade.FormatOneCopy;
+import dev.marmot.node.upgrade.FormatOneMigration;
 import dev.marmot.node.verify.LeftOutRows;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.node.verify.Verifier;
@@ -96,6 +99,7 @@ final class Assembly {
   ControlPlane assemble(Consumer<String> progress) throws IOException {
     Claim claim = parts.add(Claim.of(config));
     NodeDirectory directory = claim.directory();
+    new FormatOneMigration(config, directory).run(progress);
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
@@ -104,7 +108,8 @@ final class Assembly {
     parts.add(new ConflictArchiver(self, retention)).start();
     store.kept().keepWritersAfter(-1); // until the members have reported what they need
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
-    Replicator replicator = new ProtocolSettings(config, prepared).replicator();
+    ClusterFormat format = new ClusterFormat(identity.getFormat(), directory::format);
+    Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(new VerifyReadings(self.value(), store));
     replicator.onFence(readings::fired);
@@ -113,7 +118,7 @@ final class Assembly {
     FirstStart first = new FirstStart(prepared.content(), () -> store.state().position(), failed);
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
-    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store);
+    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);
     Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
         .forEach(handlers::putAll);
     handlers.putAll(ConflictCalls.handlers(store));
@@ -132,7 +137,7 @@ final class Assembly {
     enter(raft, first);
     claim.begun();
     directory.address(config.member().address());
-    PeerWatch peers = parts.add(new PeerWatch(raft, self, identity));
+    PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
     late.peers().complete(peers);
     NodeParts node = new NodeParts(config, identity, store, replicator, raft, peers);
     return serve(
@@ -199,6 +204,7 @@ final class Assembly {
             });
     admission.ifPresent(Admission::start);
     health.start();
+    parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
     meters.beforePush(control::metrics);
     return control;
   }
@@ -363,6 +369,11 @@ final class Assembly {
       @Override
       public void leftOut(String why) {
         failed.accept(new RemovedException(why));
+      }
+
+      @Override
+      public void outdated(String why) {
+        failed.accept(new IllegalStateException("cannot continue: " + why));
       }
     };
   }

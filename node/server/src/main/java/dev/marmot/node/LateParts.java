@@ -2,6 +2,7 @@ package dev.marmot.node;
 
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerCalls.Standing;
@@ -38,11 +39,15 @@ record LateParts(
 
   /** What this node answers about itself and its place in the cluster. */
   Map<String, PeerHandler> handlers(
-      NodeIdentity identity, Replicator replicator, SqliteReplicaStore store) {
+      NodeIdentity identity,
+      Replicator replicator,
+      SqliteReplicaStore store,
+      ClusterFormat format) {
     Map<String, PeerHandler> handlers =
         new HashMap<>(
-            PeerCalls.handlers(identity, replicator, () -> standing(replicator), this::introduced));
-    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state));
+            PeerCalls.handlers(
+                identity, replicator, () -> standing(replicator), this::introduced, format));
+    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state, format));
     handlers.putAll(RemovalCalls.handlers(replicator.breaker()));
     return handlers;
   }

@@ -6,8 +6,10 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * One table's keys in the form in which keys that SQLite calls equal are equal byte for byte, and
@@ -45,6 +47,23 @@ public final class CanonicalKey {
             .map(name -> Collation.valueOf(name.toUpperCase(Locale.ROOT)))
             .toArray(Collation[]::new);
     this.encoding = Encoding.of(encoding);
+  }
+
+  private CanonicalKey(Collation collation, Encoding encoding) {
+    this.hashPrefix = new byte[0];
+    this.collations = new Collation[] {collation};
+    this.encoding = encoding;
+  }
+
+  /** The distinct canonical forms of one key value under all collations and encodings. */
+  public static List<byte[]> possibleForms(SqliteValue value) {
+    Set<ByteBuffer> forms = new LinkedHashSet<>();
+    for (Collation collation : Collation.values()) {
+      for (Encoding encoding : Encoding.values()) {
+        forms.add(ByteBuffer.wrap(new CanonicalKey(collation, encoding).encode(0, value)));
+      }
+    }
+    return forms.stream().map(ByteBuffer::array).toList();
   }
 
   /** The canonical bytes of a key. */

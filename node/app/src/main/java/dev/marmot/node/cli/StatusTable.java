@@ -22,6 +22,7 @@ final class StatusTable {
     text.append(status.getReady() ? ", ready" : ", not ready").append('\n');
     new TextTable()
         .row("  version", status.getVersion())
+        .row("  format", format(status))
         .row("  database", status.getDatabase())
         .row(
             "  position",
@@ -71,6 +72,18 @@ final class StatusTable {
     return text.toString().stripTrailing();
   }
 
+  private static String format(StatusReply status) {
+    int format = status.getClusterFormat();
+    boolean upgrading =
+        status.getMembersList().stream().anyMatch(member -> member.getSupportedFormat() > format);
+    return formatNumber(format) + (upgrading ? " until all members report a newer one" : "");
+  }
+
+  /** A node that is starting, or of format 2, reports none. */
+  private static String formatNumber(int format) {
+    return format == 0 ? "-" : Integer.toString(format);
+  }
+
   private static String schema(SchemaStatus schema) {
     return schema.getMode().equals("off")
         ? "changes do not replicate"
@@ -90,13 +103,17 @@ final class StatusTable {
   }
 
   private static void members(StringBuilder text, List<MemberStatus> members) {
-    TextTable table = new TextTable().row("NODE", "ADDRESS", "REACHABLE", "POSITION", "WHY NOT");
+    TextTable table =
+        new TextTable()
+            .row("NODE", "ADDRESS", "REACHABLE", "POSITION", "VERSION", "FORMAT", "WHY NOT");
     for (MemberStatus member : members) {
       table.row(
           "n" + member.getNode(),
           member.getAddress(),
           member.getReachable() ? "yes" : "no",
           index(member.getPosition()),
+          member.getVersion().isEmpty() ? "-" : member.getVersion(),
+          formatNumber(member.getSupportedFormat()),
           member.getReason());
     }
     table.appendTo(text.append('\n'));

@@ -93,9 +93,10 @@ public record NodeConfig(
     return all;
   }
 
-  /** Certificates that expire soon, and files that were changed into something of no use. */
+  /** Missing authentication, certificates that expire soon, and files that became unusable. */
   public List<String> warnings(Instant now) {
     List<String> warnings = new ArrayList<>();
+    notes.stream().filter(KeptDefaults.UNAUTHENTICATED::equals).forEach(warnings::add);
     certificates()
         .forEach(
             (option, end) -> KeyedCertificate.warning(option, end, now).ifPresent(warnings::add));

@@ -6,6 +6,7 @@ import dev.marmot.node.config.NodeConfig.SchemaMode;
 import dev.marmot.node.units.Durations;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
@@ -60,8 +61,11 @@ public final class NodeConfigLoader {
 
   private final ConfigValues values;
 
-  private NodeConfigLoader(ConfigValues values) {
-    this.values = values;
+  private final KeptDefaults kept;
+
+  private NodeConfigLoader(Map<String, String> options, KeptDefaults kept) {
+    this.values = new ConfigValues(options);
+    this.kept = kept;
   }
 
   /**
@@ -72,7 +76,29 @@ public final class NodeConfigLoader {
    * @throws InvalidConfigException with all faults
    */
   public static NodeConfig load(Map<String, String> options, Map<String, String> environment) {
-    return new NodeConfigLoader(new ConfigValues(options)).combine(options, environment);
+    KeptDefaults kept = new NodeConfigLoader(options, KeptDefaults.NONE).keptDefaults(environment);
+    Map<String, String> complete = kept.complete(options);
+    return new NodeConfigLoader(complete, kept).combine(complete, environment);
+  }
+
+  /** None if the options name no directory; {@link #combine} reports why. */
+  private KeptDefaults keptDefaults(Map<String, String> environment) {
+    Optional<Path> directory = directory(self(environment), database());
+    try {
+      return directory.isPresent() ? KeptDefaults.read(directory.get()) : KeptDefaults.NONE;
+    } catch (IOException e) {
+      String problem = "cannot read the defaults of this node: " + FileFaults.advice(e);
+      throw new InvalidConfigException(
+          List.of(new ConfigFault("raft-path", problem, directory.orElseThrow().toString())));
+    }
+  }
+
+  private Optional<Path> directory(Optional<NodeId> self, Optional<Path> database) {
+    return values
+        .read("raft-path", NodeConfigLoader::path)
+        .or(() -> database.map(NodeConfigLoader::besides))
+        .flatMap(path -> self.map(id -> path.resolve("node-" + id.value())))
+        .map(path -> path.toAbsolutePath().normalize());
   }
 
   private NodeConfig combine(Map<String, String> options, Map<String, String> environment) {
@@ -81,7 +107,7 @@ public final class NodeConfigLoader {
     String cluster = values.read("cluster", NodeConfigLoader::cluster).orElse(DEFAULT_CLUSTER);
     MemberOptions members = new MemberOptions(values, self);
     Address bind = members.bind();
-    SecurityOptions security = new SecurityOptions(values, environment);
+    SecurityOptions security = new SecurityOptions(values, environment, kept.insecure());
     PaneConfig pane = security.pane(pane(bind));
     PeerSecurity peers = security.peers(self, bind);
     int shards = values.number("shards", DEFAULT_SHARDS, 1, MOST_SHARDS);
@@ -94,7 +120,7 @@ public final class NodeConfigLoader {
     values.flag("verbose", false);
     oneOf("log-level", "error", "warn", "info", "debug");
     oneOf("log-format", "text", "json");
-    Optional<Path> raftPath = values.read("raft-path", NodeConfigLoader::path);
+    Optional<Path> directory = directory(self, database);
 
     if (!values.faults().isEmpty() || self.isEmpty() || database.isEmpty()) {
       throw new InvalidConfigException(values.faults());
@@ -102,17 +128,12 @@ public final class NodeConfigLoader {
     List<String> notes = notes(members.members(), bind);
     notes.addAll(feedOptions.notes());
     notes.addAll(security.notes(pane));
-    Path directory =
-        raftPath
-            .orElseGet(() -> besides(database.get()))
-            .resolve("node-" + self.get().value())
-            .toAbsolutePath()
-            .normalize();
+
     return new NodeConfig(
         self.get(),
         cluster,
         database.get(),
-        members.config(directory, shards),
+        members.config(directory.orElseThrow(), shards),
         pane,
         replication,
         peers,
@@ -230,7 +251,7 @@ public final class NodeConfigLoader {
 
   private ReplicationConfig replication() {
     return new ReplicationConfig(
-        values.number("inline-limit", DEFAULT_INLINE_LIMIT, 0, MOST_INLINE_BYTES),
+        inlineLimit(),
         values.number("max-change-set-rows", DEFAULT_MAX_CHANGE_SET_ROWS, 100, 1_000_000),
         Duration.ofMillis(values.number("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000)),
         Duration.ofMillis(values.number("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000)),
@@ -244,6 +265,13 @@ public final class NodeConfigLoader {
         values.number("max-removed-rows", DEFAULT_MAX_REMOVED_ROWS, 0, 1_000_000_000),
         values.read("exclude", NodeConfigLoader::patterns).orElse(TablePatterns.NONE),
         values.read("verify-every", NodeConfigLoader::often).orElse(DEFAULT_VERIFY_EVERY));
+  }
+
+  /** Format 1 accepted up to 1 MiB. The limit only chooses a route, so a lower one is harmless. */
+  private int inlineLimit() {
+    int most = kept.any() ? 1 << 20 : MOST_INLINE_BYTES;
+    return Math.min(
+        MOST_INLINE_BYTES, values.number("inline-limit", DEFAULT_INLINE_LIMIT, 0, most));
   }
 
   private static Duration often(String text) {

@@ -22,7 +22,11 @@ final class SecurityOptions {
   private final ConfigValues values;
   private final Map<String, String> environment;
 
-  SecurityOptions(ConfigValues values, Map<String, String> environment) {
+  private final boolean insecureByDefault;
+  private final List<String> notes = new ArrayList<>();
+
+  SecurityOptions(ConfigValues values, Map<String, String> environment, boolean insecureByDefault) {
+    this.insecureByDefault = insecureByDefault;
     this.values = values;
     this.environment = environment;
   }
@@ -31,7 +35,10 @@ final class SecurityOptions {
     int before = values.faults().size();
     PeerSecurity security = new PeerSecurity(self.flatMap(this::tls), secret());
     boolean open = !values.flag("insecure", false) && !security.trust().asksForProof();
-    if (open && !bind.isLoopback() && self.isPresent() && values.faults().size() == before) {
+    boolean exposed = open && !bind.isLoopback();
+    if (exposed && insecureByDefault && values.given("insecure").isEmpty()) {
+      notes.add(KeptDefaults.UNAUTHENTICATED);
+    } else if (exposed && self.isPresent() && values.faults().size() == before) {
       values.fault(
           "bind",
           "any client that reaches this address could read and change every row; give tls-cert,"
@@ -92,7 +99,6 @@ final class SecurityOptions {
 
   /** What works, and should not be so. */
   List<String> notes(PaneConfig pane) {
-    List<String> notes = new ArrayList<>();
     if (!pane.bind().isLoopback() && !pane.asksWho()) {
       notes.add(
           "bind-pane "

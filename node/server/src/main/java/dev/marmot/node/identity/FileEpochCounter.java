@@ -12,7 +12,13 @@ import java.security.SecureRandom;
 
 /** The epochs of this node as a small file. One thread writes, any may ask. */
 final class FileEpochCounter implements EpochCounter {
-  private static final int FORMAT = 2;
+  /**
+   * Has the fields of format 2. The number keeps a release of format 2 away from the SQLite file,
+   * whose rewritten triggers it would take for another program's: it reads this file first.
+   */
+  private static final int FORMAT = 3;
+
+  private static final int OLDEST_FORMAT = 2;
 
   private final Path file;
   private final SecureRandom random = new SecureRandom();
@@ -24,20 +30,26 @@ final class FileEpochCounter implements EpochCounter {
   }
 
   static FileEpochCounter open(Path file) throws IOException {
-    return new FileEpochCounter(file, read(file));
+    OpenedEpochs stored = read(file);
+    FileEpochCounter counter =
+        new FileEpochCounter(file, new EpochHistory(stored.getSince(), stored.getOpenedList()));
+    if (stored.getFormat() == OLDEST_FORMAT) {
+      counter.keep(counter.history);
+    }
+    return counter;
   }
 
-  private static EpochHistory read(Path file) throws IOException {
+  private static OpenedEpochs read(Path file) throws IOException {
     if (!Files.exists(file)) {
-      return EpochHistory.NONE;
+      return OpenedEpochs.getDefaultInstance();
     }
     try {
       OpenedEpochs stored = OpenedEpochs.parseFrom(Files.readAllBytes(file));
-      if (stored.getFormat() != FORMAT) {
+      if (stored.getFormat() < OLDEST_FORMAT || stored.getFormat() > FORMAT) {
         throw new IOException(
-            "it has format %d, this version reads %d".formatted(stored.getFormat(), FORMAT));
+            "it has format %d, this version reads up to %d".formatted(stored.getFormat(), FORMAT));
       }
-      return new EpochHistory(stored.getSince(), stored.getOpenedList());
+      return stored;
     } catch (IOException e) {
       throw new IOException(
           "cannot read the epochs of this node in %s: %s; set the raft directory aside and start"

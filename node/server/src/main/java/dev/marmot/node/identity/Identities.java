@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 
 /** What identities say, and how two of them differ. Pure functions. */
 public final class Identities {
+  /** Until the cluster switches to a format that releases of format 2 must refuse. */
   private static final int FORMAT = 1;
 
   private Identities() {}
@@ -50,6 +51,14 @@ public final class Identities {
         .addAllMembers(members)
         .addAllExcluded(config.replication().excluded().globs())
         .setSchema(config.replication().schema().replicates())
+        .build();
+  }
+
+  /** The same, with what no option decides: the formats that the directory has recorded. */
+  public static NodeIdentity withFormats(NodeIdentity identity, NodeIdentity stored) {
+    return identity.toBuilder()
+        .setFormat(Math.max(identity.getFormat(), stored.getFormat()))
+        .setFromFormatOne(identity.getFromFormatOne() || stored.getFromFormatOne())
         .build();
   }
 
@@ -168,11 +177,7 @@ public final class Identities {
   /** How the options differ from what the directory says; empty when they agree. */
   static Optional<String> differsFromDirectory(
       NodeIdentity stored, NodeIdentity wanted, boolean bound) {
-    if (stored.getFormat() > FORMAT) {
-      return Optional.of(
-          "its identity has format %d, this version reads up to %d"
-              .formatted(stored.getFormat(), FORMAT));
-    }
+
     if (stored.getNodeId() != wanted.getNodeId()) {
       return Optional.of(
           "it belongs to node %d, this is node %d"

@@ -1,6 +1,8 @@
 package dev.marmot.node.peer;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.PeerWatch.LastHeard;
+import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HeardReply;
 import dev.marmot.proto.v1.HeardRequest;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -97,7 +99,8 @@ final class FormerSelf {
 
   private CompletableFuture<Optional<HeardReply>> askItself(
       RaftNode cluster, Member member, String name) {
-    return PeerCalls.hello(cluster, member.id(), self, CALL)
+    Formats own = Formats.newBuilder().setSupported(ClusterFormat.SUPPORTED).build();
+    return PeerCalls.hello(cluster, member.id(), self, own, CALL)
         .handle(
             (reply, failure) ->
                 reply == null || reply.getName().equals(name)

@@ -1,5 +1,6 @@
 package dev.marmot.node.peer;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.DescribeRequest;
@@ -50,7 +51,8 @@ public final class MembershipCalls {
       NodeIdentity identity,
       CompletableFuture<RaftNode> raft,
       CompletableFuture<PeerWatch> watch,
-      Supplier<ReplicaState> state) {
+      Supplier<ReplicaState> state,
+      ClusterFormat format) {
     FormerSelf former = new FormerSelf(identity, raft, watch);
     return Map.ofEntries(
         former.handler(),
@@ -63,7 +65,8 @@ public final class MembershipCalls {
                             node,
                             former,
                             asked -> known(asked, node, watch, state.get()),
-                            request))),
+                            request,
+                            format))),
         JOIN.by(
             request ->
                 raft.thenCompose(
@@ -72,7 +75,8 @@ public final class MembershipCalls {
                             node,
                             request,
                             former,
-                            asked -> state.get().minEpochOf(asked) == ReplicaState.REMOVED))));
+                            asked -> state.get().minEpochOf(asked) == ReplicaState.REMOVED,
+                            format))));
   }
 
   private static CompletionStage<DescribeReply> describe(
@@ -80,13 +84,16 @@ public final class MembershipCalls {
       RaftNode raft,
       FormerSelf former,
       IntFunction<KnownLife> known,
-      DescribeRequest request) {
+      DescribeRequest request,
+      ClusterFormat format) {
     int joining = request.getJoining();
     int asked = Math.max(joining, request.getNode());
     KnownLife life = asked == 0 ? KnownLife.getDefaultInstance() : known.apply(asked);
+    Optional<String> tooOld =
+        asked == 0 ? Optional.empty() : format.refusal(asked, request.getSupportedFormat());
     CompletionStage<Optional<String>> refusal =
-        joining == 0
-            ? CompletableFuture.completedFuture(Optional.empty())
+        joining == 0 || tooOld.isPresent()
+            ? CompletableFuture.completedFuture(tooOld)
             : former.refusal(new NodeId(joining), "");
     return refusal.thenApply(why -> describe(identity, raft, life, why.orElse("")));
   }
@@ -120,16 +127,21 @@ public final class MembershipCalls {
   }
 
   private static CompletionStage<JoinReply> join(
-      RaftNode raft, JoinRequest request, FormerSelf former, IntPredicate removed) {
+      RaftNode raft,
+      JoinRequest request,
+      FormerSelf former,
+      IntPredicate removed,
+      ClusterFormat format) {
     NodeId id = new NodeId(request.getMember().getNodeId());
     if (removed.test(id.value())) {
       return CompletableFuture.completedFuture(JoinReply.newBuilder().setRemoved(true).build());
     }
     Member member = new Member(id, request.getMember().getHost(), request.getMember().getPort());
     long others = raft.members().stream().filter(one -> !one.id().equals(id)).count();
+    Optional<String> tooOld = format.refusal(id.value(), request.getSupportedFormat());
     CompletionStage<Optional<String>> refusal =
-        request.getReplace()
-            ? CompletableFuture.completedFuture(Optional.empty())
+        request.getReplace() || tooOld.isPresent()
+            ? CompletableFuture.completedFuture(tooOld)
             : former.refusal(id, request.getName());
     return refusal.thenCompose(
         why ->

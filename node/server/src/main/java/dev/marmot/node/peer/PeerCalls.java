@@ -1,11 +1,13 @@
 package dev.marmot.node.peer;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.AwaitPositionReply;
 import dev.marmot.proto.v1.AwaitPositionRequest;
 import dev.marmot.proto.v1.FlushReply;
 import dev.marmot.proto.v1.FlushRequest;
+import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.HelloRequest;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -54,10 +56,18 @@ public final class PeerCalls {
       NodeIdentity identity,
       Replicator replicator,
       Supplier<Standing> standing,
-      Consumer<NodeIdentity> introduced) {
+      Consumer<NodeIdentity> introduced,
+      ClusterFormat format) {
     return Map.ofEntries(
-        HELLO.atOnce(
+        HELLO.by(
             request -> {
+              Optional<String> tooOld =
+                  format.refusal(
+                      request.getIdentity().getNodeId(), request.getFormats().getSupported());
+              if (tooOld.isPresent() && request.hasIdentity() && !request.hasFormats()) {
+                // A node of format 2 shows the text of a failed call, but not that of a refusal.
+                return CompletableFuture.failedFuture(new IllegalStateException(tooOld.get()));
+              }
               String refusal =
                   Identities.differsFromPeer(identity, request.getIdentity()).orElse("");
               introduced.accept(request.getIdentity());
@@ -66,11 +76,13 @@ public final class PeerCalls {
                   HelloReply.newBuilder()
                       .setIdentity(identity)
                       .setRefusal(refusal)
+                      .setFormats(format.report())
                       .setPosition(now.position())
                       .setName(now.name())
                       .setReplicating(now.replicating());
               now.summary().ifPresent(reply::setSummary);
-              return reply.setNowMillis(System.currentTimeMillis()).build();
+              return CompletableFuture.completedFuture(
+                  reply.setNowMillis(System.currentTimeMillis()).build());
             }),
         FLUSH.by(
             request ->
@@ -86,8 +98,9 @@ public final class PeerCalls {
 
   /** Introduces this node to another one. */
   static CompletableFuture<HelloReply> hello(
-      RaftNode raft, NodeId to, NodeIdentity identity, Duration timeout) {
-    HelloRequest request = HelloRequest.newBuilder().setIdentity(identity).build();
+      RaftNode raft, NodeId to, NodeIdentity identity, Formats formats, Duration timeout) {
+    HelloRequest request =
+        HelloRequest.newBuilder().setIdentity(identity).setFormats(formats).build();
     return HELLO.call(raft.to(to), request, timeout);
   }
 

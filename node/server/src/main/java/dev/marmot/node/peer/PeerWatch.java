@@ -1,8 +1,10 @@
 package dev.marmot.node.peer;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.peer.OddOptions.Heard;
 import dev.marmot.node.peer.OddOptions.Verdict;
+import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
@@ -13,6 +15,7 @@ import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +46,7 @@ public final class PeerWatch implements AutoCloseable {
   private final RaftNode raft;
   private final NodeId self;
   private final NodeIdentity identity;
+  private final ClusterFormat format;
   private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
 
   /** Since when the nodes are away of which no warning was given yet. */
@@ -70,9 +74,13 @@ public final class PeerWatch implements AutoCloseable {
 
     /** The cluster goes on without this node; why. */
     void leftOut(String why);
+
+    /** The cluster uses a format that this version does not support. */
+    void outdated(String why);
   }
 
-  public PeerWatch(RaftNode raft, NodeId self, NodeIdentity identity) {
+  public PeerWatch(RaftNode raft, NodeId self, NodeIdentity identity, ClusterFormat format) {
+    this.format = format;
     this.raft = raft;
     this.self = self;
     this.identity = identity;
@@ -85,6 +93,7 @@ public final class PeerWatch implements AutoCloseable {
   }
 
   private void round(List<Member> others, Events events) {
+    advanceFormat();
     long before = ordered;
     ordered = raft.committed(LogId.ORDER);
     still = ordered == before ? still + 1 : 0;
@@ -99,7 +108,7 @@ public final class PeerWatch implements AutoCloseable {
   private void ask(Member member, Events events) {
     long sent = System.currentTimeMillis();
     var unused =
-        PeerCalls.hello(raft, member.id(), identity, TIMEOUT)
+        PeerCalls.hello(raft, member.id(), identity, format.report(), TIMEOUT)
             .whenComplete(
                 (reply, failure) -> {
                   if (reply == null) {
@@ -111,7 +120,22 @@ public final class PeerWatch implements AutoCloseable {
                 });
   }
 
+  private void advanceFormat() {
+    List<NodeId> others = new ArrayList<>(raft.members().stream().map(Member::id).toList());
+    boolean member = others.remove(self);
+    // A node that waits to be added may know only itself.
+    if (member && (!others.isEmpty() || raft.committed(LogId.ORDER) >= 0)) {
+      format.advance(others);
+    }
+  }
+
+  /** The format that the cluster uses. */
+  public int clusterFormat() {
+    return format.current();
+  }
+
   private void silent(Member member, String reason) {
+    format.silent(member.id());
     Peer before = peers.getOrDefault(member.id(), Peer.UNKNOWN);
     peers.put(member.id(), before.silent(reason));
     boolean misspelt =
@@ -138,7 +162,8 @@ public final class PeerWatch implements AutoCloseable {
             member.address(),
             System.nanoTime(),
             clockAhead,
-            reply.hasSummary() ? Optional.of(reply.getSummary()) : before.summary()));
+            reply.hasSummary() ? Optional.of(reply.getSummary()) : before.summary(),
+            ClusterFormat.supportedBy(reply.getFormats().getSupported())));
     if (!before.reachable()) {
       log.atInfo().addKeyValue("node", member.id()).log("node reachable");
     }
@@ -156,6 +181,27 @@ public final class PeerWatch implements AutoCloseable {
       strangers.put(member.id(), why);
       events.differs(false, why);
     }
+    if (itself && reply.getIdentity().getCluster().equals(identity.getCluster())) {
+      compareFormats(member.id(), reply, events);
+    } else {
+      format.silent(member.id());
+    }
+  }
+
+  private void compareFormats(NodeId member, HelloReply reply, Events events) {
+    Formats theirs = reply.getFormats();
+    ClusterFormat.refusal(self.value(), ClusterFormat.SUPPORTED, theirs.getCluster())
+        .ifPresent(events::outdated);
+    format.follow(theirs.getCluster());
+    format
+        .refusal(member.value(), theirs.getSupported())
+        .ifPresent(why -> events.differs(false, why));
+    if (reply.getPosition() <= raft.committed(LogId.ORDER)) {
+      format.heard(member, theirs.getSupported());
+    } else {
+      format.silent(member); // this node lags, so it may not know all members
+    }
+    advanceFormat();
   }
 
   /** A restart is worth a line; a node that stays away is worth a warning. */
@@ -261,6 +307,7 @@ public final class PeerWatch implements AutoCloseable {
    * @param heardNanos when it last answered
    * @param clockAheadMillis how much later it was there then, by its clock
    * @param summary what it last said of itself
+   * @param supportedFormat the newest format of its version then; 0 when it never answered
    */
   public record Peer(
       boolean reachable,
@@ -270,8 +317,9 @@ public final class PeerWatch implements AutoCloseable {
       String address,
       long heardNanos,
       long clockAheadMillis,
-      Optional<NodeSummary> summary) {
-    static final Peer UNKNOWN = new Peer(false, -1, "", "", "", 0, 0, Optional.empty());
+      Optional<NodeSummary> summary,
+      int supportedFormat) {
+    static final Peer UNKNOWN = new Peer(false, -1, "", "", "", 0, 0, Optional.empty(), 0);
 
     /** For how long it has not answered; 0 when it never did. */
     public long silentMillis() {
@@ -287,7 +335,16 @@ public final class PeerWatch implements AutoCloseable {
     }
 
     Peer silent(String why) {
-      return new Peer(false, position, why, name, address, heardNanos, clockAheadMillis, summary);
+      return new Peer(
+          false,
+          position,
+          why,
+          name,
+          address,
+          heardNanos,
+          clockAheadMillis,
+          summary,
+          supportedFormat);
     }
   }
 }

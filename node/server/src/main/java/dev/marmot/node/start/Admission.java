@@ -1,5 +1,6 @@
 package dev.marmot.node.start;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.proto.v1.JoinReply;
@@ -60,6 +61,7 @@ public final class Admission implements AutoCloseable {
             .setMember(Identities.address(self))
             .setName(raft.name())
             .setReplace(replace)
+            .setSupportedFormat(ClusterFormat.SUPPORTED)
             .build();
     try {
       while (!asked(request)) {

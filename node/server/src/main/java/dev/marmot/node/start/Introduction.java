@@ -2,6 +2,7 @@ package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.snapshot.LargeRowsException;
 import dev.marmot.node.snapshot.SnapshotFetch;
@@ -66,7 +67,11 @@ public final class Introduction {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
         DescribeRequest request =
-            DescribeRequest.newBuilder().setNode(node).setJoining(joining).build();
+            DescribeRequest.newBuilder()
+                .setNode(node)
+                .setJoining(joining)
+                .setSupportedFormat(ClusterFormat.SUPPORTED)
+                .build();
         DescribeReply reply = describe(client, request);
         checkReach(member, reply);
         return reply;

@@ -91,7 +91,8 @@ public final class Startup {
   private Prepared prepare(InitialContent reading) throws IOException {
     Optional<NodeIdentity> stored = directory.identity();
     Optional<DescribeReply> cluster = cluster(stored);
-    NodeIdentity wanted = wanted(stored, cluster);
+    NodeIdentity given = wanted(stored, cluster);
+    NodeIdentity wanted = Identities.withFormats(given, stored.orElse(given));
     List<Member> members = members(cluster, Identities.recovered(wanted));
     boolean newcomer = stored.isEmpty() && cluster.isPresent();
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());

@@ -8,6 +8,7 @@ import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
+import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.OrderState;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -27,6 +28,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.codec.FrameSize;
+import dev.marmot.sqlite.upgrade.FormatOneKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -198,7 +200,7 @@ public final class Planner {
               new LogRow(record.getNewestSeq(), record.getMark()),
               record.getFile(),
               record.getBase(),
-              load.get().rows(),
+              withPresentHashes(id, load.get().rows()),
               load.get().schema(),
               record.getCapturedMillis(),
               record.getUnfinished(),
@@ -210,6 +212,12 @@ public final class Planner {
               : new Action.Apply(changes));
     }
     return Optional.of(actions);
+  }
+
+  private static List<RowImage> withPresentHashes(ChangeSetId id, List<RowImage> rows) {
+    return id.epoch() > EpochNumber.LAST_OF_FORMAT_ONE
+        ? rows
+        : rows.stream().map(FormatOneKeys::convert).toList();
   }
 
   private record Load(List<SchemaPart> schema, List<RowImage> rows) {}

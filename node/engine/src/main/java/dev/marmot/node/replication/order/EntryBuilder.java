@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
@@ -24,13 +25,18 @@ public final class EntryBuilder {
 
   public static ByteString order(List<OrderItem> items) {
     return OrderLogEntry.newBuilder()
-        .setFormat(
-            items.stream().anyMatch(item -> item.getRecord().getSchemaChunks() > 0)
-                ? EntryParser.NEWEST
-                : EntryParser.CURRENT)
+        .setFormat(items.stream().mapToInt(EntryBuilder::format).max().orElse(EntryParser.CURRENT))
         .addAllItems(items)
         .build()
         .toByteString();
+  }
+
+  /** The lowest format that has the item's fields: a node that does not know it stops there. */
+  private static int format(OrderItem item) {
+    if (item.getRecord().getUnfinished()) {
+      return WireFeature.UNFINISHED_RECORDS.format();
+    }
+    return item.getRecord().getSchemaChunks() > 0 ? EntryParser.SCHEMA_CHUNKS : EntryParser.CURRENT;
   }
 
   /** Whether one more record fits, which would bring the entry to this many rows and bytes. */

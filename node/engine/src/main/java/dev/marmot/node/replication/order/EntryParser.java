@@ -3,6 +3,7 @@ package dev.marmot.node.replication.order;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
@@ -26,8 +27,11 @@ public final class EntryParser {
   /** What this version writes wherever it is enough. */
   public static final int CURRENT = 1;
 
-  /** The newest that it reads: a record may have its schema changes in chunks. */
-  public static final int NEWEST = 2;
+  /** A record has its schema changes in chunks. */
+  static final int SCHEMA_CHUNKS = 2;
+
+  /** The newest that it reads. */
+  public static final int NEWEST = ClusterFormat.SUPPORTED;
 
   /** Far more chunks than the largest change set has. */
   private static final int MOST_CHUNKS = 1 << 20;

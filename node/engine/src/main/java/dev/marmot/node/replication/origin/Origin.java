@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.origin;
 
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
@@ -224,7 +225,9 @@ public final class Origin {
     if (rules.keep(Rule.SYNC_BEFORE_SENDING)) {
       store.sync(); // sent implies durable here
     }
-    flight.add(cutter.cut(nextId(), withoutSent(captured.get()), outlines));
+    CapturedChanges changes = withoutSent(captured.get());
+    boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
+    flight.add(cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines));
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = captured.get().maxSeq();
     newest = captured.get().newest();

@@ -1,7 +1,9 @@
 package dev.marmot.node.replication.origin;
 
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.sqlite.CaptureLimits;
 import java.time.Duration;
+import java.util.function.Predicate;
 
 /**
  * How a node sends its own changes. Immutable.
@@ -15,6 +17,7 @@ import java.time.Duration;
  * @param inlineLimit change sets with fewer compressed bytes travel inside their record; 0 = never
  * @param retryAfter first pause before something that failed is proposed again; doubles up to 16
  *     times
+ * @param allowed whether all members understand a feature now
  */
 public record OriginOptions(
     int window,
@@ -23,7 +26,28 @@ public record OriginOptions(
     int mostGatherMillis,
     CaptureLimits limits,
     int inlineLimit,
-    Duration retryAfter) {
+    Duration retryAfter,
+    Predicate<WireFeature> allowed) {
+  /** For a cluster whose members all have this version. */
+  public OriginOptions(
+      int window,
+      long windowBytes,
+      int gatherRows,
+      int mostGatherMillis,
+      CaptureLimits limits,
+      int inlineLimit,
+      Duration retryAfter) {
+    this(
+        window,
+        windowBytes,
+        gatherRows,
+        mostGatherMillis,
+        limits,
+        inlineLimit,
+        retryAfter,
+        feature -> true);
+  }
+
   /** What a node uses unless told otherwise. */
   public static final OriginOptions DEFAULT =
       new OriginOptions(
@@ -48,12 +72,25 @@ public record OriginOptions(
   public OriginOptions withMostRows(int rows) {
     CaptureLimits other = new CaptureLimits(rows, limits.bytes());
     return new OriginOptions(
-        window, windowBytes, gatherRows, mostGatherMillis, other, inlineLimit, retryAfter);
+        window, windowBytes, gatherRows, mostGatherMillis, other, inlineLimit, retryAfter, allowed);
   }
 
   /** The same with another inline limit. */
   public OriginOptions withInlineLimit(int bytes) {
     return new OriginOptions(
-        window, windowBytes, gatherRows, mostGatherMillis, limits, bytes, retryAfter);
+        window, windowBytes, gatherRows, mostGatherMillis, limits, bytes, retryAfter, allowed);
+  }
+
+  /** The same for a cluster that may have older members. */
+  public OriginOptions withFeatures(Predicate<WireFeature> features) {
+    return new OriginOptions(
+        window,
+        windowBytes,
+        gatherRows,
+        mostGatherMillis,
+        limits,
+        inlineLimit,
+        retryAfter,
+        features);
   }
 }

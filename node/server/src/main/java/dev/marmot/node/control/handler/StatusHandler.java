@@ -1,6 +1,7 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.order.EpochNumber;
@@ -65,6 +66,7 @@ record StatusHandler(
         .setCatchingUp(health.catchingUp())
         .setLongestApplyMillis(replicator.longestApplyMillis())
         .setPeerSecurity(config.security().words())
+        .setClusterFormat(node.peers().clusterFormat())
         .setRefusedEntries(replicator.refusedEntries())
         .setSplits(replicator.splits())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(health.uptimeNanos()));
@@ -144,6 +146,8 @@ record StatusHandler(
           .setReachable(true)
           .setPosition(state.position())
           .setSummary(summaries.summary())
+          .setVersion(Version.current())
+          .setSupportedFormat(ClusterFormat.SUPPORTED)
           .build();
     }
     Optional<Peer> peer = node.peers().peer(member.id());
@@ -155,6 +159,9 @@ record StatusHandler(
     peer.filter(known -> !known.reachable())
         .ifPresent(known -> status.setSilentMillis(known.silentMillis()));
     peer.flatMap(Peer::summary).ifPresent(status::setSummary);
+    status
+        .setVersion(status.getSummary().getVersion())
+        .setSupportedFormat(peer.map(Peer::supportedFormat).orElse(0));
     return status.build();
   }
 }

@@ -1,0 +1,22 @@
+package dev.marmot.node.format;
+
+/**
+ * What a node sends only once all members support it, because an older node would apply it
+ * differently or not at all. The sender asks {@link ClusterFormat#allows} and marks its message.
+ * The receiver goes by that mark alone, since nodes learn of the switch at different times.
+ */
+public enum WireFeature {
+  /** {@code Record.unfinished}: a colliding row waits for the rest of a split transaction. */
+  UNFINISHED_RECORDS(3);
+
+  private final int format;
+
+  WireFeature(int format) {
+    this.format = format;
+  }
+
+  /** The first format that has the feature. */
+  public int format() {
+    return format;
+  }
+}

@@ -1,0 +1,131 @@
+package dev.marmot.node.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Message;
+import dev.marmot.node.Node;
+import dev.marmot.node.RunningNode;
+import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.ColumnValue;
+import dev.marmot.proto.v1.ConflictEntry;
+import dev.marmot.proto.v1.ConflictsReply;
+import dev.marmot.proto.v1.ConflictsRequest;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.HeldReply;
+import dev.marmot.proto.v1.HeldRequest;
+import dev.marmot.proto.v1.MemberStatus;
+import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.proto.v1.StatusRequest;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Clusters that the earlier releases wrote continue on this version with everything they had. */
+final class StoredReleasesTest {
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  @TempDir Path home;
+  private final Map<Integer, RunningNode> nodes = new TreeMap<>();
+
+  @AfterEach
+  void stop() {
+    nodes.values().parallelStream().forEach(RunningNode::close);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aStoppedCluster_keepsRowsUnsentCommitsConflictsAndRejectedRows(int format) throws Exception {
+    StoredCluster cluster = new StoredCluster(home, format);
+    Map<String, String> options =
+        format == 1 ? Map.of() : Map.of("shards", "2", "replicate-schema", "off");
+
+    start(cluster, 3, options);
+    assertListed(cluster.file(3, "held.json"), "rows", held(3));
+    assertThat(Files.exists(cluster.directory(3).resolve("format-1"))).isEqualTo(format == 1);
+    start(cluster, 2, options);
+    control(2).awaitReady(SOON);
+    assertThat(status(2).getClusterFormat()).as("node 1 is away").isEqualTo(format == 1 ? 3 : 2);
+    start(cluster, 1, options);
+    control(1).awaitReady(SOON);
+    var unused =
+        control(1).answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
+
+    // One of them is as it was, one was replaced by an old entry, and one by an unsent commit.
+    assertThat(held(3).getRowsList()).hasSize(3);
+    StoredCluster.query(
+        cluster.file(3, "app.db"), "CREATE TABLE extra(k TEXT COLLATE NOCASE PRIMARY KEY, v TEXT)");
+    await().atMost(SOON).until(() -> held(3).getRowsList().isEmpty());
+    for (int node : nodes.keySet()) {
+      assertThat(StoredCluster.rows(cluster.file(node, "app.db")))
+          .as("node " + node)
+          .isEqualTo(cluster.expectedRows());
+      assertListed(cluster.file(node, "conflicts.json"), "conflicts", conflicts(node));
+      await().atMost(SOON).untilAsserted(() -> assertUpgraded(cluster, node));
+    }
+  }
+
+  private void assertUpgraded(StoredCluster cluster, int node) {
+    assertThat(cluster.directory(node).resolve("format-1")).doesNotExist();
+    assertThat(status(node).getClusterFormat()).isEqualTo(3);
+    assertThat(status(node).getMembersList())
+        .extracting(MemberStatus::getSupportedFormat)
+        .containsExactly(3, 3, 3);
+    // Node 1 wrote it with the old release, and it loses only now, to a commit that was unsent.
+    assertThat(conflicts(node).getConflictsList())
+        .filteredOn(entry -> shows(entry, "Bob"))
+        .extracting(ConflictEntry::getLosingOrigin, ConflictEntry::getWinningOrigin)
+        .containsExactly(tuple(1, 2));
+  }
+
+  private static boolean shows(ConflictEntry entry, String key) {
+    return entry.getKeyList().stream().map(ColumnValue::getValue).anyMatch(v -> v.contains(key));
+  }
+
+  /** Each entry that the old release listed is there, with each of its fields. */
+  private static void assertListed(Path file, String list, Message reply) throws IOException {
+    JsonArray before = new JsonObject(Files.readString(file)).getJsonArray(list);
+    JsonArray now = new JsonObject(ProtoJson.line(reply)).getJsonArray(list);
+    assertThat(before).isNotEmpty();
+    for (Object old : before) {
+      assertThat(now)
+          .anySatisfy(
+              entry ->
+                  assertThat(((JsonObject) entry).getMap())
+                      .containsAllEntriesOf(((JsonObject) old).getMap()));
+    }
+  }
+
+  private void start(StoredCluster cluster, int node, Map<String, String> options) {
+    nodes.put(node, Node.start(cluster.config(node, options), step -> {}));
+  }
+
+  private ControlPlane control(int node) {
+    return nodes.get(node).control();
+  }
+
+  private StatusReply status(int node) {
+    return control(node).answer(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+  }
+
+  private HeldReply held(int node) {
+    return control(node).answer(ControlGrpc.getHeldMethod(), HeldRequest.getDefaultInstance());
+  }
+
+  private ConflictsReply conflicts(int node) {
+    return control(node)
+        .answer(ControlGrpc.getConflictsMethod(), ConflictsRequest.getDefaultInstance());
+  }
+}
