@@ -93,7 +93,6 @@ public final class PeerWatch implements AutoCloseable {
   }
 
   private void round(List<Member> others, Events events) {
-    advanceFormat();
     long before = ordered;
     ordered = raft.committed(LogId.ORDER);
     still = ordered == before ? still + 1 : 0;
@@ -103,6 +102,7 @@ public final class PeerWatch implements AutoCloseable {
         ask(member, events);
       }
     }
+    advanceFormat();
   }
 
   private void ask(Member member, Events events) {
