@@ -9,7 +9,7 @@ Row = tuple[object, ...]
 Column = tuple[str, str]  # table and column, in lower case
 
 APPLICATION_OBJECTS = ("name NOT GLOB '*__marmot_*' AND name NOT GLOB 'sqlite_stat*'"
-                       " AND name <> 'sqlite_sequence'")
+                       " AND name NOT IN ('sqlite_sequence', 'knex_migrations_lock')")  # each file's own
 EXAMPLES = 2  # rows shown for each difference
 
 

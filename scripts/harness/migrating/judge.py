@@ -6,13 +6,15 @@ from .application import columns
 # The columns of `note` before the migrations and after them.
 OLD = {"id", "node", "n", "hits", "title", "total", "obsolete"}
 NEW = {"id", "node", "n", "hits", "headline", "total", "colour", "size"}
+# It stays on the node where knex ran.
+LOCK_TABLE = "knex_migrations_lock"
 
 
 def tables(db):
     """Those of applications and their tools."""
     return [name for (name,) in db.execute(
         "SELECT name FROM sqlite_schema WHERE type='table' AND name NOT LIKE 'sqlite%'"
-        " AND substr(name, 1, 9) <> '__marmot_'")]
+        " AND substr(name, 1, 9) <> '__marmot_' AND name <> ?", (LOCK_TABLE,))]
 
 
 def schema(path):
@@ -21,7 +23,8 @@ def schema(path):
     try:
         found = {(kind, name): text for kind, name, text in db.execute(
             "SELECT type, name, sql FROM sqlite_schema WHERE substr(name, 1, 9) <> '__marmot_'"
-            " AND name NOT LIKE 'sqlite_stat%'")}  # what ANALYZE finds out is each file's own
+            " AND name NOT LIKE 'sqlite_stat%'"  # what ANALYZE finds out is each file's own
+            " AND tbl_name <> ?", (LOCK_TABLE,))}
         numbers = {(name,): db.execute(f"PRAGMA {name}").fetchone()[0] for name in ("user_version", "application_id")}
         return found | numbers | {("columns",): tuple(sorted(columns(db)))}
     finally:

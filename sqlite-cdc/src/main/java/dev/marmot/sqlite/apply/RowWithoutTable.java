@@ -5,6 +5,7 @@ import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.schema.LockTables;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,7 @@ final class RowWithoutTable extends SqliteRow {
   @Override
   public WriteResult write() {
     return in.side().options().excluded().match(image().table())
+            || LockTables.contains(image().table())
             || in.side().images().of(image()).isGone()
         ? WriteResult.Stored.STORED // written when it was wanted: nobody wants it any more
         : new WriteResult.Refused("there is no such table here, or it does not replicate");

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.backup;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.LockTables;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -66,7 +67,8 @@ record DeclaredObjects(
       objects.forEach(
           row -> {
             String table = row.text(3);
-            if (!Sql.isOwn(row.text(1)) && !Sql.isOwn(table) && !excluded.match(table)) {
+            boolean local = excluded.match(table) || LockTables.contains(table);
+            if (!Sql.isOwn(row.text(1)) && !Sql.isOwn(table) && !local) {
               groups
                   .computeIfAbsent(Sql.fold(table), name -> new ArrayList<>())
                   .add(new Declared(row.text(0), row.text(1), row.text(2)));

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.db.DatabaseLock;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.hooks.Cleanup;
+import dev.marmot.sqlite.schema.LockTables;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
@@ -138,8 +139,9 @@ public final class SnapshotFile {
           SqliteSnapshot.checkUndamaged(file);
           SnapshotInfo info = read(what, file);
           Map<String, String> found = DatabaseDigest.ofFile(file, TablePatterns.NONE);
-          if (!found.equals(info.tables())) {
-            Map<String, String> differing = new TreeMap<>(info.tables());
+          Map<String, String> differing = new TreeMap<>(info.tables());
+          differing.keySet().removeIf(LockTables::contains); // earlier releases hashed them
+          if (!found.equals(differing)) {
             differing.entrySet().removeAll(found.entrySet());
             throw refused(
                 what,

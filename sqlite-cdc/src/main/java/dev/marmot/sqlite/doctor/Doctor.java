@@ -76,6 +76,7 @@ public final class Doctor {
       boolean keepBoth = true; // so the schema says for which tables the option could be chosen
       DatabaseSchema schema = new SchemaReader(excluded, keepBoth).read(connection);
       new TableCheck(connection, schema, findings).run();
+      ToolCheck.run(connection, schema, findings);
       if (schema.tables().isEmpty()) {
         findings.problem(
             "file", "no table of it replicates", "create the application's tables first");

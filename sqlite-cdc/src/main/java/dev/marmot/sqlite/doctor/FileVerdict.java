@@ -38,8 +38,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     ESSENTIAL,
     LOSS,
     PROBLEM,
-    OPTION,
     TOOL,
+    OPTION,
     WARNING
   }
 
@@ -59,7 +59,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     List<FindingGroup> groups = FindingGroup.of(report.findings());
     for (FindingGroup group : groups) {
       if (group.level() == Level.PROBLEM) {
-        lines.add(problem(group, lines.size() == 1 ? Rank.ESSENTIAL : Rank.PROBLEM));
+        lines.add(withRemedy("Problem", group, lines.size() == 1 ? Rank.ESSENTIAL : Rank.PROBLEM));
       }
     }
     if (!report.replicated().isEmpty()) {
@@ -82,14 +82,17 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
             tables == 1 ? "table replicates" : "tables replicate");
   }
 
-  private static Line problem(FindingGroup group, Rank rank) {
+  private static Line withRemedy(String level, FindingGroup group, Rank rank) {
     String advice = group.advice().isEmpty() ? "" : "; " + group.advice();
-    String text = "Problem, %s: %s%s".formatted(names(group.findings()), first(group), advice);
+    String text = "%s, %s: %s%s".formatted(level, names(group.findings()), first(group), advice);
     return new Line(rank, text, group.findings().size());
   }
 
   /** What follows a colon explains the finding, and is left to the details. */
   private static Line warning(FindingGroup group) {
+    if (group.topic() == Topic.TOOL) {
+      return withRemedy("Warning", group, Rank.TOOL);
+    }
     String text = "Warning, %s: %s".formatted(names(group.findings()), first(group).split(": ")[0]);
     return new Line(Rank.WARNING, text, group.findings().size());
   }

@@ -41,6 +41,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     COLLIDING_KEY,
     /** A trigger that counts. */
     COUNTER,
+    /** Another tool that needs a setting. */
+    TOOL,
     UNIQUE,
     AUTOINCREMENT,
     OTHER
@@ -49,7 +51,7 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
   /**
    * One finding.
    *
-   * @param subject {@code file}, {@code application} or {@code table <name>}
+   * @param subject {@code file}, {@code application}, {@code table <name>} or the name of a tool
    * @param advice what to do; empty when nothing is to be done
    */
   public record Finding(Level level, Topic topic, String subject, String what, String advice) {}

@@ -38,8 +38,7 @@ final class TableCheck {
   }
 
   void run() throws SQLException {
-    schema.refused().forEach(table -> findings.refusal(table.table(), table.reason()));
-    othersTables();
+    schema.unsupported().forEach(table -> findings.refusal(table.table(), table.reason()));
     Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
     for (TableSchema table :
         schema.tables().values().stream()
@@ -48,27 +47,6 @@ final class TableCheck {
       key(table, autoincrement);
       unique(table, DeclaredColumns.read(connection, table.name()));
       triggers(table);
-    }
-  }
-
-  private void othersTables() throws SQLException {
-    try (PreparedStatement query =
-            connection.prepareStatement(
-                "SELECT name FROM main.sqlite_schema WHERE type='table' ORDER BY name");
-        ResultSet rows = query.executeQuery()) {
-      while (rows.next()) {
-        String name = rows.getString(1);
-        OtherReplicators.owner(name)
-            .ifPresent(
-                owner ->
-                    findings.note(
-                        "table " + name,
-                        "it belongs to "
-                            + owner
-                            + " and says where this one file stands, so it is"
-                            + " left out",
-                        ""));
-      }
     }
   }
 

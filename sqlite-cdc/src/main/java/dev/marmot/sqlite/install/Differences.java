@@ -8,6 +8,7 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.LockTables;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -140,7 +141,7 @@ final class Differences implements AutoCloseable {
           new TableDifference(connection, table, theirs, side.triggers(), tables.size());
       tables.add(difference);
       difference.find();
-    } else if (!excluded.match(theirs.name())) {
+    } else if (!excluded.match(theirs.name()) && !LockTables.contains(theirs.name())) {
       lacking.add(theirs);
     }
   }

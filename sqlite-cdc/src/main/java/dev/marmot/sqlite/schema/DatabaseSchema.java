@@ -18,6 +18,11 @@ public record DatabaseSchema(
     refused = List.copyOf(refused);
   }
 
+  /** The refused tables that the operator should hear of: all but {@link LockTables}. */
+  public List<RefusedTable> unsupported() {
+    return refused.stream().filter(table -> !LockTables.contains(table.table())).toList();
+  }
+
   /** A table that is not replicated. */
   public record RefusedTable(String table, String reason) {}
 }

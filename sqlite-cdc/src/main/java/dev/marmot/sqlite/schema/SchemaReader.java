@@ -80,6 +80,7 @@ public final class SchemaReader {
       }
       try {
         checkNotReserved(name);
+        checkNotLock(name, catalog);
         checkNotShadow(name, unknown);
         TableSchema table = table(name, catalog, reader);
         tables.put(name, withTriggers(connection, table, catalog, unknown, maintained));
@@ -143,6 +144,13 @@ public final class SchemaReader {
     if (Sql.isReserved(name)) {
       throw new Refusal(
           "its name begins with __marmot_, as only those of Marmot's own tables may; rename it");
+    }
+  }
+
+  /** Refused rather than skipped, so that a schema that has the table does not capture a drop. */
+  private static void checkNotLock(String name, Catalog catalog) throws Refusal {
+    if (LockTables.contains(name) && catalog.hookId(name) == 0) {
+      throw new Refusal("it is the lock of a migration tool");
     }
   }
 

@@ -96,7 +96,7 @@ final class Warnings {
   static List<String> of(Connection connection, DatabaseSchema schema) throws SQLException {
     List<String> warnings = new ArrayList<>();
     schema
-        .refused()
+        .unsupported()
         .forEach(
             table ->
                 warnings.add("table " + table.table() + " is not replicated: " + table.reason()));

@@ -60,6 +60,25 @@ final class SnapshotFileTest {
   }
 
   @Test
+  void backupThatHashedALockTable_isRestored() throws Exception {
+    Path backup = directory.resolve("backup.db");
+    save(backup, false);
+    try (Connection connection = open(backup);
+        Statement statement = connection.createStatement()) {
+      statement.execute("CREATE TABLE knex_migrations_lock(is_locked)");
+      assertThat(
+              statement.executeUpdate(
+                  "INSERT INTO __marmot_backup SELECT substr(key,1,length(key)-1)"
+                      + "||'knex_migrations_lock', value FROM __marmot_backup"
+                      + " WHERE key GLOB 'table?t'"))
+          .isEqualTo(1);
+    }
+
+    assertThat(SnapshotFile.restore(backup, directory.resolve("restored.db")).tables())
+        .containsKey("knex_migrations_lock");
+  }
+
+  @Test
   void savedFile_isOrdinary_tellsWhatItIs_andMakesANewDatabase() throws Exception {
     Path backup = directory.resolve("backup.db");
     Map<String, String> tables = save(backup, false);

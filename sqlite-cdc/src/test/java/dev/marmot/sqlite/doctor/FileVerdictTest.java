@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.doctor;
 
+import java.nio.file.Files;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -76,6 +78,27 @@ class FileVerdictTest {
             "Writers: ONE NODE ONLY. With several writing nodes:",
             "  tables issue, line, page: concurrent inserts can take the same next number; a row is"
                 + " lost");
+  }
+
+  @Test
+  void toolThatInspectsTheSchema_getsTheFilterOfTheManual() throws SQLException, IOException {
+    FileVerdict verdict =
+        verdict(
+            "CREATE TABLE alembic_version(version_num TEXT PRIMARY KEY);"
+                + "CREATE TABLE ar_internal_metadata(key TEXT PRIMARY KEY);"
+                + "CREATE TABLE __drizzle_migrations(id SERIAL PRIMARY KEY);"
+                + "CREATE TABLE nodes(k TEXT PRIMARY KEY)");
+
+    assertThat(verdict.lines()).filteredOn(line -> line.startsWith("Warning, ")).hasSize(3);
+    assertFilter(verdict, "include_name=", "reference/sqlite.md");
+    assertFilter(verdict, "ActiveRecord::", "guides/rails.md");
+    assertFilter(verdict, "tablesFilter:", "guides/nodejs.md");
+  }
+
+  private static void assertFilter(FileVerdict verdict, String start, String page) throws IOException {
+    String line = verdict.lines().stream().filter(l -> l.contains(start)).findAny().orElseThrow();
+    assertThat(Files.readString(Path.of("..", "docs", page)))
+        .contains(line.substring(line.indexOf(start)));
   }
 
   @Test
