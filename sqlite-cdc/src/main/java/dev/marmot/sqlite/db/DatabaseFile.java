@@ -59,7 +59,7 @@ public final class DatabaseFile {
   private Connection connect(boolean readOnly) {
     check();
     SqliteCopies.check(path);
-    SQLiteConfig config = new SQLiteConfig();
+    SQLiteConfig config = settings();
     config.resetOpenMode(SQLiteOpenMode.CREATE);
     config.setOpenMode(SQLiteOpenMode.NOMUTEX); // the driver locks the connection for each call
 
@@ -78,6 +78,16 @@ public final class DatabaseFile {
     } catch (SQLException e) {
       throw explained("open", e);
     }
+  }
+
+  /**
+   * Marmot's queries add columns to those of a table, which may have the default limit of 2,000.
+   * Tables that Marmot creates in the file must stay within that default.
+   */
+  static SQLiteConfig settings() {
+    SQLiteConfig config = new SQLiteConfig();
+    config.setPragma(SQLiteConfig.Pragma.LIMIT_COLUMN, Integer.toString(Short.MAX_VALUE));
+    return config;
   }
 
   /** Opening reads nothing; the first read shows whether it is a database at all. */

@@ -10,7 +10,7 @@ public final class ImmutableFile {
   private ImmutableFile() {}
 
   public static Connection connect(Path path) throws SQLException {
-    SQLiteConfig config = new SQLiteConfig();
+    SQLiteConfig config = DatabaseFile.settings();
     config.setReadOnly(true);
     return config.createConnection("jdbc:sqlite:" + uri(path));
   }

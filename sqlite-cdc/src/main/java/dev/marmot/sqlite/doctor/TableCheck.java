@@ -117,11 +117,11 @@ final class TableCheck {
       return;
     }
     // One large value is the usual case; a sum over many columns would be slow to compute.
-    String largest =
+    List<String> largest =
         columns.stream()
             .map(name -> "octet_length(" + Sql.quote(name) + ")>" + LARGE_BYTES)
-            .collect(Collectors.joining(" OR "));
-    String sql = "SELECT count(*) FROM main." + Sql.quote(table.name()) + " WHERE " + largest;
+            .toList();
+    String sql = "SELECT count(*) FROM main." + Sql.quote(table.name()) + " WHERE " + Sql.balanced(largest, "OR");
     try (PreparedStatement query = connection.prepareStatement(sql);
         ResultSet rows = query.executeQuery()) {
       if (rows.next() && rows.getLong(1) > 0) {

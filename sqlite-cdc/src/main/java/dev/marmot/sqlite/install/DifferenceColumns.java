@@ -138,7 +138,7 @@ final class DifferenceColumns {
       }
     }
     common.forEach(name -> terms.add(identical(name, snapshotName(name))));
-    return terms.isEmpty() ? "1" : balanced(terms);
+    return terms.isEmpty() ? "1" : Sql.balanced(terms, "AND");
   }
 
   /**
@@ -150,19 +150,6 @@ final class DifferenceColumns {
     String s = column("s", snapshotName);
     return "(+%1$s COLLATE BINARY IS +%2$s AND typeof(%1$s)=typeof(%2$s) AND (+%1$s COLLATE BINARY IS NOT 0 OR typeof(%1$s)<>'real' OR atan2(0.0,%1$s)=atan2(0.0,%2$s)))"
         .formatted(m, s);
-  }
-
-  /** SQLite bounds the depth of an expression, and tables have thousands of columns. */
-  private static String balanced(List<String> terms) {
-    if (terms.size() == 1) {
-      return terms.get(0);
-    }
-    int half = terms.size() / 2;
-    return "("
-        + balanced(terms.subList(0, half))
-        + " AND "
-        + balanced(terms.subList(half, terms.size()))
-        + ")";
   }
 
   /** A key with a NULL identifies no row. */

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.db.OwnTable;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -44,6 +45,18 @@ public final class Sql {
    */
   public static String rowid(String rowidName) {
     return isRowidName(rowidName) ? rowidName : quote(rowidName);
+  }
+
+  /** Joins terms as a balanced tree: SQLite bounds the depth of an expression at 1,000. */
+  public static String balanced(List<String> terms, String operator) {
+    int half = terms.size() / 2;
+    return terms.size() == 1
+        ? terms.get(0)
+        : "(%s %s %s)"
+            .formatted(
+                balanced(terms.subList(0, half), operator),
+                operator,
+                balanced(terms.subList(half, terms.size()), operator));
   }
 
   /** The name in the form by which SQLite compares names: without ASCII case. */

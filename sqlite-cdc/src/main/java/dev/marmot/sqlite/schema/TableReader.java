@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads one ordinary table through pragmas. Confined to its caller's thread. */
 final class TableReader {
+  /** Conditions on a key or index have a term for each column, and SQLite bounds their depth. */
+  private static final int MOST_KEY_COLUMNS = 200;
 
   private final Connection connection;
   private final Catalog catalog;
@@ -30,6 +32,7 @@ final class TableReader {
     List<Column> columns = columns(table);
     List<Index> indexes = indexes(table);
     checkCollations(indexes);
+    checkWidths(indexes);
     boolean withoutRowid = catalog.withoutRowid(table);
     Optional<Index> pk =
         indexes.stream()
@@ -140,6 +143,14 @@ final class TableReader {
       }
     }
     return parts;
+  }
+
+  private static void checkWidths(List<Index> indexes) throws Refusal {
+    if (indexes.stream().anyMatch(it -> it.unique() && it.parts().size() > MOST_KEY_COLUMNS)) {
+      throw new Refusal(
+          "its primary key or a unique index has more than %d columns; use fewer"
+              .formatted(MOST_KEY_COLUMNS));
+    }
   }
 
   private static void checkCollations(List<Index> indexes) throws Refusal {

@@ -44,10 +44,11 @@ record ShadowTables(StoredIndex of) {
   long bytes() throws SQLException {
     long bytes = 0;
     for (String suffix : suffixes()) {
-      String row =
+      List<String> sizes =
           columns(suffix).stream()
               .map(column -> "ifnull(octet_length(" + Sql.quote(column) + "),0)")
-              .collect(Collectors.joining("+", ROW_BYTES + "+", ""));
+              .toList();
+      String row = ROW_BYTES + "+" + Sql.balanced(sizes, "+");
       bytes += Statements.number(of.connection(), "SELECT sum(" + row + ") FROM " + name(suffix));
     }
     return bytes;

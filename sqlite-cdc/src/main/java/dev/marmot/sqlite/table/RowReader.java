@@ -96,7 +96,7 @@ public final class RowReader implements AutoCloseable {
                 rowidKey ? Stream.empty() : keyNames(schema).stream(), schema.columns().stream())
             .map(name -> "ifnull(octet_length(" + column(schema, name) + "),0)")
             .toList();
-    columns.add(sizes.isEmpty() ? "0" : sum(sizes));
+    columns.add(sizes.isEmpty() ? "0" : Sql.balanced(sizes, "+"));
     if (schema.keyKind() == KeyKind.DECLARED) {
       columns.add(column(schema, schema.rowidName().orElseThrow()));
     }
@@ -111,14 +111,6 @@ public final class RowReader implements AutoCloseable {
   private static String bounded(TableSchema schema, String name, long mostBytes) {
     return "CASE WHEN octet_length(%1$s)>%2$d THEN NULL ELSE %1$s END"
         .formatted(column(schema, name), mostBytes);
-  }
-
-  /** As a balanced tree: SQLite bounds the depth of an expression. */
-  private static String sum(List<String> terms) {
-    int half = terms.size() / 2;
-    return terms.size() == 1
-        ? terms.get(0)
-        : "(" + sum(terms.subList(0, half)) + "+" + sum(terms.subList(half, terms.size())) + ")";
   }
 
   /** Names of what identifies a row, the rowid's own name for a rowid key. */

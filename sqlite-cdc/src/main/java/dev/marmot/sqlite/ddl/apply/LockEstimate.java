@@ -10,7 +10,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * How long a conversion would keep the application from writing. Pure, but for reading rows.
@@ -70,13 +69,13 @@ public final class LockEstimate {
 
   /** How many rows of the usual size would be as much work. */
   private static long rows(Connection connection, MigratedTable table) throws SQLException {
-    String bytes =
+    List<String> bytes =
         table.columns().stream()
             .map(column -> "ifnull(octet_length(" + Sql.quote(column.name()) + "),0)")
-            .collect(Collectors.joining("+"));
+            .toList();
     return Statements.number(
         connection,
         "SELECT max(count(*),ifnull(sum(%s),0)/%d) FROM main.%s"
-            .formatted(bytes, ROW_BYTES, Sql.quote(table.name())));
+            .formatted(Sql.balanced(bytes, "+"), ROW_BYTES, Sql.quote(table.name())));
   }
 }
