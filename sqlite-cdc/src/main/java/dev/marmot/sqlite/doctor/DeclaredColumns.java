@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,6 +26,15 @@ record DeclaredColumns(Map<String, String> types) {
   /** Whether the column has INTEGER affinity. */
   boolean isInteger(String column) {
     return type(column).contains("int");
+  }
+
+  String affinity(String column) {
+    return ColumnDeclarations.affinityOf(type(column));
+  }
+
+  /** Whether the type is meant for numbers with a fraction. */
+  boolean isFractional(String column) {
+    return affinity(column).equals("REAL") || type(column).matches("(decimal|numeric).*");
   }
 
   private String type(String column) {

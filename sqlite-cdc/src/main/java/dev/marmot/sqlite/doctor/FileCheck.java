@@ -18,6 +18,9 @@ import java.util.regex.Pattern;
 
 /** Looks at the file as a whole. Confined to one thread. */
 final class FileCheck {
+  /** The versions without the WAL-reset bug (sqlite.org/wal.html#walresetbug). */
+  static final String SAFE_VERSIONS = "3.51.3 or newer, or the backports 3.50.7 and 3.44.6";
+
   private static final String FILE = "file";
   private static final int REPORTED = 5;
   private static final Pattern NETWORK =
@@ -184,6 +187,11 @@ final class FileCheck {
         "PRAGMA locking_mode=EXCLUSIVE keeps Marmot out, synchronous=OFF gives up what a power"
             + " loss takes, and total_changes() counts the rows of Marmot's triggers too",
         "use none of them; count with changes()");
+    findings.note(
+        subject,
+        "most older SQLite versions have the rare WAL-reset bug, which can corrupt a file that two"
+            + " connections write; Marmot is the second one",
+        "use SQLite " + SAFE_VERSIONS);
   }
 
   private List<String> texts(String sql) throws SQLException {

@@ -94,7 +94,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
       return withRemedy("Warning", group, Rank.TOOL);
     }
     String text = "Warning, %s: %s".formatted(names(group.findings()), first(group).split(": ")[0]);
-    return new Line(Rank.WARNING, text, group.findings().size());
+    return new Line(
+        group.topic() == Topic.VERSION ? Rank.LOSS : Rank.WARNING, text, group.findings().size());
   }
 
   private static List<Line> writers(Report report, List<Finding> losses) {
@@ -125,6 +126,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
         essential(
             "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no"
                 + " journal mode but WAL."));
+    lines.add(
+        essential("Use SQLite " + FileCheck.SAFE_VERSIONS + "; others can corrupt the file."));
     return lines;
   }
 

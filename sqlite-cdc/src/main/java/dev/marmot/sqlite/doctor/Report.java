@@ -43,6 +43,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     COUNTER,
     /** Another tool that needs a setting. */
     TOOL,
+    /** A stored value that depends on the SQLite version. */
+    VERSION,
     UNIQUE,
     AUTOINCREMENT,
     OTHER

@@ -6,7 +6,6 @@ import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.DatabaseSchema;
-import dev.marmot.sqlite.schema.OtherReplicators;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -45,7 +44,9 @@ final class TableCheck {
             .sorted(Comparator.comparing(TableSchema::name))
             .toList()) {
       key(table, autoincrement);
-      unique(table, DeclaredColumns.read(connection, table.name()));
+      DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
+      unique(table, declared);
+      new ExpressionCheck(connection, table.name(), declared).run(findings);
       triggers(table);
     }
   }
@@ -121,7 +122,11 @@ final class TableCheck {
         columns.stream()
             .map(name -> "octet_length(" + Sql.quote(name) + ")>" + LARGE_BYTES)
             .toList();
-    String sql = "SELECT count(*) FROM main." + Sql.quote(table.name()) + " WHERE " + Sql.balanced(largest, "OR");
+    String sql =
+        "SELECT count(*) FROM main."
+            + Sql.quote(table.name())
+            + " WHERE "
+            + Sql.balanced(largest, "OR");
     try (PreparedStatement query = connection.prepareStatement(sql);
         ResultSet rows = query.executeQuery()) {
       if (rows.next() && rows.getLong(1) > 0) {

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /** The expressions of generated columns, which no pragma tells, from a CREATE TABLE text. Pure. */
-final class GeneratedSql {
+public final class GeneratedSql {
   private GeneratedSql() {}
 
   /** Texts of the expressions by folded column name. */
-  static Map<String, String> parse(String sql) {
+  public static Map<String, String> parse(String sql) {
     List<Token> tokens = SqlTokens.of(sql);
     Map<String, String> expressions = new HashMap<>();
     int depth = 0;

@@ -12,12 +12,12 @@ import java.util.Optional;
  *     the last operand only
  * @param where text of a partial index's condition
  */
-record IndexSql(List<String> terms, Optional<String> where) {
-  IndexSql {
+public record IndexSql(List<String> terms, Optional<String> where) {
+  public IndexSql {
     terms = List.copyOf(terms);
   }
 
-  static IndexSql parse(String sql) {
+  public static IndexSql parse(String sql) {
     List<Token> tokens = SqlTokens.of(sql);
     // ON is reserved, so an unquoted ON cannot be the index's name; ON, the table's name, then (.
     int open = 0;

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.doctor;
 
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -95,7 +95,8 @@ class FileVerdictTest {
     assertFilter(verdict, "tablesFilter:", "guides/nodejs.md");
   }
 
-  private static void assertFilter(FileVerdict verdict, String start, String page) throws IOException {
+  private static void assertFilter(FileVerdict verdict, String start, String page)
+      throws IOException {
     String line = verdict.lines().stream().filter(l -> l.contains(start)).findAny().orElseThrow();
     assertThat(Files.readString(Path.of("..", "docs", page)))
         .contains(line.substring(line.indexOf(start)));
@@ -131,6 +132,6 @@ class FileVerdictTest {
     assertThat(verdict.lines().get(1)).startsWith("Problem, table ");
     assertThat(verdict.lines()).anyMatch(line -> line.startsWith("Set in the application: "));
     assertThat(verdict.lines()).filteredOn(line -> line.startsWith("  table t: ")).hasSize(3);
-    assertThat(verdict.lines().get(9)).endsWith("and 2 more problems or warnings.");
+    assertThat(verdict.lines().get(9)).endsWith("and 3 more problems or warnings.");
   }
 }
