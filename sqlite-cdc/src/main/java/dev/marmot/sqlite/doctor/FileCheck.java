@@ -189,6 +189,19 @@ final class FileCheck {
         "use none of them; count with changes()");
     findings.note(
         subject,
+        "setting a journal mode other than WAL fails with \"database is locked\" while Marmot runs",
+        "configure the application to use WAL, or to leave the mode alone");
+    findings.note(
+        subject,
+        "an authorizer that denies access to the tables __marmot_* makes writes fail, and one that"
+            + " ignores it keeps them from replicating",
+        "return SQLITE_OK whenever the callback's trigger name begins with __marmot_");
+    findings.note(
+        subject,
+        "sqlite3_blob_write fires no trigger, so what it writes does not replicate",
+        "UPDATE the row afterwards, in the same transaction; marmot verify finds missed rows");
+    findings.note(
+        subject,
         "most older SQLite versions have the rare WAL-reset bug, which can corrupt a file that two"
             + " connections write; Marmot is the second one",
         "use SQLite " + SAFE_VERSIONS);

@@ -207,6 +207,9 @@ class DoctorTest {
         .anyMatch(w -> w.startsWith("application: without a busy timeout"))
         .anyMatch(w -> w.startsWith("application: a transaction that reads first"))
         .anyMatch(w -> w.startsWith("application: PRAGMA locking_mode=EXCLUSIVE keeps Marmot out"))
+        .anyMatch(w -> w.startsWith("application: setting a journal mode other than WAL fails"))
+        .anyMatch(w -> w.startsWith("application: an authorizer that denies"))
+        .anyMatch(w -> w.startsWith("application: sqlite3_blob_write fires no trigger"))
         .anyMatch(w -> w.contains("doc_i keeps a search index and runs on every node"))
         .anyMatch(w -> w.contains("doc_d runs where the application writes"));
     assertThat(report.findings().stream().filter(f -> f.level() != Level.NOTE))
