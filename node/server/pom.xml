@@ -188,6 +188,40 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <!-- The supported types: see the package dev.marmot.node.embed. -->
+          <sourceFileIncludes>
+            <include>**/embed/*.java</include>
+            <include>**/ChangeEvent.java</include>
+            <include>**/ChangeSink.java</include>
+            <include>**/ConfigFault.java</include>
+            <include>**/ControlException.java</include>
+            <include>**/InvalidConfigException.java</include>
+            <include>**/SinkContext.java</include>
+            <include>**/SinkSpec.java</include>
+          </sourceFileIncludes>
+          <!-- Not the root of the sources, or Javadoc describes the internal packages, too. -->
+          <sourcepath>${project.build.sourceDirectory}/dev</sourcepath>
+          <bottom>See the package dev.marmot.node.embed for what is supported.</bottom>
+          <doclint>all,-missing</doclint>
+          <detectOfflineLinks>false</detectOfflineLinks>
+          <quiet>true</quiet>
+          <additionalJOptions>
+            <option>-J-XX:TieredStopAtLevel=1</option>
+          </additionalJOptions>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <phase>verify</phase>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>
