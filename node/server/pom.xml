@@ -69,7 +69,23 @@
       <artifactId>snakeyaml-engine</artifactId>
     </dependency>
     <dependency>
-      <!-- Those of Vert.x, named so that applications get this version, too. -->
+      <!-- This and the next ones come with Vert.x. They are named so that applications get our versions, too. -->
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>
@@ -189,6 +205,28 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- Without the descriptions of internal packages: Javadoc crashes on their links to types that it leaves out. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>javadoc-sources</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>verify</phase>
+            <configuration>
+              <target>
+                <sync todir="${project.build.directory}/javadoc-sources">
+                  <fileset dir="${project.build.sourceDirectory}" excludes="**/package-info.java"/>
+                  <fileset dir="${project.build.sourceDirectory}" includes="**/embed/package-info.java"/>
+                </sync>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
@@ -203,8 +241,7 @@
             <include>**/SinkContext.java</include>
             <include>**/SinkSpec.java</include>
           </sourceFileIncludes>
-          <!-- Not the root of the sources, or Javadoc describes the internal packages, too. -->
-          <sourcepath>${project.build.sourceDirectory}/dev</sourcepath>
+          <sourcepath>${project.build.directory}/javadoc-sources</sourcepath>
           <bottom>See the package dev.marmot.node.embed for what is supported.</bottom>
           <doclint>all,-missing</doclint>
           <detectOfflineLinks>false</detectOfflineLinks>

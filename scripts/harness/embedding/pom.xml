@@ -31,7 +31,7 @@
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
-      <version>3.45.3.0</version>
+      <version>3.51.3.0</version>
     </dependency>
   </dependencies>
 

@@ -3,33 +3,32 @@ package dev.marmot.sqlite.db;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.sqlite.SQLiteConfig;
 
 /** Checks the SQLite that an application supplies to an embedded node. Stateless. */
 public final class SqliteVersion {
-  static final String OLDEST = "3.45.0";
-
-  /** The first release without the WAL-reset bug (docs/reference/sqlite.md). */
-  private static final String RECOMMENDED = "3.51.3";
+  /**
+   * The first release without the WAL-reset bug (docs/reference/sqlite.md). On 3.45.3, replicas of
+   * a UTF-16 file also diverge.
+   */
+  private static final String OLDEST = "3.51.3";
 
   private static final String REMEDY =
-      "depend on org.xerial:sqlite-jdbc " + RECOMMENDED + ".0 or newer";
+      "depend on org.xerial:sqlite-jdbc " + OLDEST + ".0 or newer, or run Marmot as a sidecar";
 
   private SqliteVersion() {}
 
   /**
    * Loads SQLite and checks it.
    *
-   * @return a warning; empty when there is none
    * @throws DatabaseFileException when Marmot cannot run on it
    */
-  public static Optional<String> check() {
+  public static void check() {
     try {
       NativeLibrary.load();
       try (Connection memory = new SQLiteConfig().createConnection("jdbc:sqlite::memory:")) {
-        return judge(
+        judge(
             DatabaseFile.text(memory, "SELECT sqlite_version()"),
             Statements.number(memory, "SELECT sqlite_compileoption_used('ENABLE_DBSTAT_VTAB')")
                 == 1);
@@ -42,7 +41,7 @@ public final class SqliteVersion {
     }
   }
 
-  static Optional<String> judge(String version, boolean dbstat) {
+  static void judge(String version, boolean dbstat) {
     if (isBefore(version, OLDEST)) {
       throw new DatabaseFileException(
           "cannot use SQLite %s: an embedded node needs %s or newer; %s"
@@ -53,11 +52,6 @@ public final class SqliteVersion {
           "cannot use SQLite %s: it was built without SQLITE_ENABLE_DBSTAT_VTAB; use the library inside sqlite-jdbc (unset org.sqlite.lib.path)"
               .formatted(version));
     }
-    return isBefore(version, RECOMMENDED)
-        ? Optional.of(
-            "SQLite %s may have the rare WAL-reset bug, which can corrupt a file with two connections; %s"
-                .formatted(version, REMEDY))
-        : Optional.empty();
   }
 
   private static boolean isBefore(String version, String other) {

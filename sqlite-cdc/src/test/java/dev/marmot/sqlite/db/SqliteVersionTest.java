@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
@@ -8,18 +9,17 @@ import org.junit.jupiter.api.Test;
 /** The SQLite that an application supplies. */
 class SqliteVersionTest {
   @Test
-  void ours_hasNoWarning() {
-    assertThat(SqliteVersion.check()).isEmpty();
+  void ours_isAccepted() {
+    assertThatCode(SqliteVersion::check).doesNotThrowAnyException();
   }
 
   @Test
   void versions_areComparedAsNumbers() {
     assertThatThrownBy(() -> SqliteVersion.judge("3.9.2", true))
-        .hasMessageContainingAll("SQLite 3.9.2", SqliteVersion.OLDEST, "sqlite-jdbc");
-    assertThat(SqliteVersion.judge(SqliteVersion.OLDEST, true).orElseThrow()).contains("WAL-reset");
-    assertThat(SqliteVersion.judge("3.51.2", true)).isPresent();
-    assertThat(SqliteVersion.judge("3.51.3", true)).isEmpty();
-    assertThat(SqliteVersion.judge("3.100.0", true)).isEmpty();
+        .hasMessageContainingAll("SQLite 3.9.2", "3.51.3", "sqlite-jdbc");
+    assertThatThrownBy(() -> SqliteVersion.judge("3.51.2", true)).hasMessageContaining("3.51.3");
+    SqliteVersion.judge("3.51.3", true);
+    SqliteVersion.judge("3.100.0", true);
     assertThatThrownBy(() -> SqliteVersion.judge("3.51.3", false)).hasMessageContaining("DBSTAT");
   }
 

@@ -120,7 +120,7 @@ public final class Marmot implements AutoCloseable {
 
   private static void checkSqlite(Path database) {
     try {
-      SqliteVersion.check().ifPresent(warning -> log.atWarn().log(warning));
+      SqliteVersion.check();
       SqliteCopies.check(database);
     } catch (DatabaseFileException e) {
       throw new IllegalStateException(e.getMessage(), e);
