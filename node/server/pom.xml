@@ -205,57 +205,44 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Without the descriptions of internal packages: Javadoc crashes on their links to types that it leaves out. -->
+        <!--
+          Javadoc of the supported types only. The Javadoc plugin would read the internal ones from their sources,
+          on which the tool of JDK 17 crashes; here they come from the class path.
+        -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <id>javadoc-sources</id>
+            <id>javadoc</id>
             <goals>
               <goal>run</goal>
             </goals>
             <phase>verify</phase>
             <configuration>
+              <skip>${maven.javadoc.skip}</skip>
               <target>
-                <sync todir="${project.build.directory}/javadoc-sources">
-                  <fileset dir="${project.build.sourceDirectory}" excludes="**/package-info.java"/>
-                  <fileset dir="${project.build.sourceDirectory}" includes="**/embed/package-info.java"/>
-                </sync>
+                <property name="pages" value="${project.build.directory}/javadoc"/>
+                <property name="pages.jar" value="${project.build.directory}/${project.build.finalName}-javadoc.jar"/>
+                <delete dir="${pages}"/>
+                <javadoc classpathref="maven.compile.classpath" destdir="${pages}" encoding="UTF-8" failonerror="true" windowtitle="Marmot ${project.version}">
+                  <arg line="-quiet -notimestamp -Xdoclint:all,-missing -J-XX:TieredStopAtLevel=1"/>
+                  <sourcefiles>
+                    <fileset dir="${project.build.sourceDirectory}/dev/marmot/node">
+                      <include name="embed/*.java"/>
+                      <include name="config/ConfigFault.java"/>
+                      <include name="config/InvalidConfigException.java"/>
+                      <include name="control/ControlException.java"/>
+                      <include name="feed/event/ChangeEvent.java"/>
+                      <include name="feed/sink/ChangeSink.java"/>
+                      <include name="feed/sink/SinkContext.java"/>
+                      <include name="feed/sink/SinkSpec.java"/>
+                    </fileset>
+                  </sourcefiles>
+                </javadoc>
+                <jar basedir="${pages}" destfile="${pages.jar}"/>
+                <attachartifact classifier="javadoc" file="${pages.jar}" type="jar"/>
               </target>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <!-- The supported types: see the package dev.marmot.node.embed. -->
-          <sourceFileIncludes>
-            <include>**/embed/*.java</include>
-            <include>**/ChangeEvent.java</include>
-            <include>**/ChangeSink.java</include>
-            <include>**/ConfigFault.java</include>
-            <include>**/ControlException.java</include>
-            <include>**/InvalidConfigException.java</include>
-            <include>**/SinkContext.java</include>
-            <include>**/SinkSpec.java</include>
-          </sourceFileIncludes>
-          <sourcepath>${project.build.directory}/javadoc-sources</sourcepath>
-          <bottom>See the package dev.marmot.node.embed for what is supported.</bottom>
-          <doclint>all,-missing</doclint>
-          <detectOfflineLinks>false</detectOfflineLinks>
-          <quiet>true</quiet>
-          <additionalJOptions>
-            <option>-J-XX:TieredStopAtLevel=1</option>
-          </additionalJOptions>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-            <phase>verify</phase>
           </execution>
         </executions>
       </plugin>
