@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.db;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -51,7 +52,10 @@ public final class DatabaseFile {
     return connect(false);
   }
 
-  /** A connection that cannot write. Throws {@link DatabaseFileException}. */
+  /**
+   * A connection that cannot write, and leaves no file behind. Throws {@link
+   * DatabaseFileException}.
+   */
   public Connection connectReadOnly() {
     return connect(true);
   }
@@ -69,9 +73,11 @@ public final class DatabaseFile {
     config.setBusyTimeout((int) busyTimeout.toMillis());
     // A URI, because the driver takes what follows a question mark in a plain path for settings.
     String uri = "file:" + path.toUri().getRawPath();
+    Runnable afterClose = readOnly && walBytes() < 0 ? this::removeEmptyWal : () -> {};
     try {
       SQLiteConnection connection =
-          (SQLiteConnection) checked(new FileConnection(uri, config.toProperties(), transactions));
+          (SQLiteConnection)
+              checked(new FileConnection(uri, config.toProperties(), transactions, afterClose));
       // Else the driver tries after each statement to begin a transaction and to commit it.
       connection.getConnectionConfig().setAutoCommit(false);
       return connection;
@@ -88,6 +94,30 @@ public final class DatabaseFile {
     SQLiteConfig config = new SQLiteConfig();
     config.setPragma(SQLiteConfig.Pragma.LIMIT_COLUMN, Integer.toString(Short.MAX_VALUE));
     return config;
+  }
+
+  /** Size of the write-ahead log; -1 if there is none. */
+  private long walBytes() {
+    try {
+      return Files.size(Path.of(path.toRealPath() + "-wal"));
+    } catch (IOException e) {
+      return -1;
+    }
+  }
+
+  /**
+   * A read-only connection creates the -wal and -shm files of a database in WAL mode, but cannot
+   * remove them. Only SQLite knows whether another process uses them by now, and it removes them
+   * when the last writable connection closes.
+   */
+  private void removeEmptyWal() {
+    if (walBytes() == 0) {
+      try {
+        connect().close();
+      } catch (SQLException | DatabaseFileException e) {
+        log.atDebug().setCause(e).log("empty write-ahead log not removed"); // it is harmless
+      }
+    }
   }
 
   /** Opening reads nothing; the first read shows whether it is a database at all. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.db;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -75,6 +76,34 @@ public final class DatabaseLock implements AutoCloseable {
           "cannot use %s: %s; check the path, and that this user may write its directory"
               .formatted(database, reason(e)),
           e);
+    }
+  }
+
+  /**
+   * Keeps a node from starting while a command reads the database. Creates and writes no file.
+   *
+   * @throws DatabaseFileException when a node runs on the database
+   */
+  public static Closeable share(Path database) throws IOException {
+    Path real = canonical(database);
+    Path file = real.resolveSibling(real.getFileName() + SUFFIX);
+    if (!Files.exists(file)) {
+      return () -> {}; // a running node has one
+    }
+    if (!HELD.add(file)) {
+      throw inUse(database, "this process");
+    }
+    Closeable shared = () -> HELD.remove(file);
+    try {
+      FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+      shared = new DatabaseLock(file, channel, false)::close;
+      if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
+        throw inUse(database, text(channel));
+      }
+      return shared;
+    } catch (IOException | RuntimeException e) {
+      shared.close();
+      throw e;
     }
   }
 

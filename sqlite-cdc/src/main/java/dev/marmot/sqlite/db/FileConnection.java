@@ -8,9 +8,21 @@ import org.sqlite.jdbc4.JDBC4Connection;
 final class FileConnection extends JDBC4Connection {
   final ApplicationTransactions transactions;
 
-  FileConnection(String uri, Properties settings, ApplicationTransactions transactions)
+  private final Runnable afterClose;
+
+  FileConnection(
+      String uri, Properties settings, ApplicationTransactions transactions, Runnable afterClose)
       throws SQLException {
     super("jdbc:sqlite:" + uri, uri, settings);
     this.transactions = transactions;
+    this.afterClose = afterClose;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    if (!isClosed()) {
+      super.close();
+      afterClose.run();
+    }
   }
 }

@@ -56,20 +56,19 @@ final class RecoverCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Path file = database.file();
     PrintWriter out = environment.out();
-    try (ForcedRecovery recovery = ForcedRecovery.open(directory(file), file)) {
-      Findings findings = recovery.look();
-      out.print(text(findings));
-      if (!force || !yes) {
-        out.println("Nothing was changed. To go on, repeat the command with --yes.");
-        return ExitCode.OK.number();
-      }
-      String cluster = recovery.found(findings);
-      out.println(
-          "%s is the only member of cluster %s now. Start it as before; the others join it with"
-                  .formatted(findings.self(), cluster)
-              + " --join, without their old raft directories.");
+    Path directory = directory(file);
+    Findings findings = ForcedRecovery.preview(directory, file);
+    out.print(text(findings));
+    if (!force || !yes) {
+      out.println("Nothing was changed. To go on, repeat the command with --yes.");
       return ExitCode.OK.number();
     }
+    String cluster = ForcedRecovery.run(directory, file);
+    out.println(
+        "%s is the only member of cluster %s now. Start it as before; the others join it with"
+                .formatted(findings.self(), cluster)
+            + " --join, without their old raft directories.");
+    return ExitCode.OK.number();
   }
 
   private Path directory(Path file) throws IOException {

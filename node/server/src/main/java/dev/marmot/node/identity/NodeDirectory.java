@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.PrivateFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -28,9 +29,9 @@ import java.util.function.Consumer;
  */
 public final class NodeDirectory implements AutoCloseable {
   private final Path path;
-  private final FileChannel lockFile;
+  private final Closeable lockFile;
 
-  private NodeDirectory(Path path, FileChannel lockFile) {
+  private NodeDirectory(Path path, Closeable lockFile) {
     this.path = path;
     this.lockFile = lockFile;
   }
@@ -54,6 +55,11 @@ public final class NodeDirectory implements AutoCloseable {
           "cannot use directory %s: another process uses it; stop that node first".formatted(path));
     }
     return new NodeDirectory(path, channel);
+  }
+
+  /** For a caller that only reads: creates nothing, changes no permissions and takes no lock. */
+  public static NodeDirectory readOnly(Path path) {
+    return new NodeDirectory(path, () -> {});
   }
 
   private static FileChannel lockFile(Path path) throws IOException {

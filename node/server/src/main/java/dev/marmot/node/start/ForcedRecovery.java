@@ -1,6 +1,7 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.KeptDefaults;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.order.Completeness;
@@ -16,6 +17,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseLock;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.store.StoppedReplica;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,25 +37,30 @@ import java.util.UUID;
  */
 public final class ForcedRecovery implements AutoCloseable {
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final Path database;
+  private final StoppedReplica file;
   private final NodeDirectory directory;
   private final NodeIdentity identity;
   private final ForcedCluster logs;
-  private final SqliteReplicaStore store;
 
-  private ForcedRecovery(Path directory, Path database) throws IOException {
+  private ForcedRecovery(Path path, Path database, boolean readOnly) throws IOException {
+    this.database = database;
     try {
       Ownership.check(database);
-      part(DatabaseLock.take(database, "marmot recover"));
-      this.directory = part(NodeDirectory.open(directory));
-      this.identity = before(this.directory);
+      part(readOnly ? DatabaseLock.share(database) : DatabaseLock.take(database, "marmot recover"));
+      if (KeptDefaults.isFormatOne(path)) { // also after an interrupted migration
+        throw new IOException("cannot recover from " + path + ": " + StoppedReplica.FORMAT_ONE);
+      }
+      Optional<StoppedReplica> found = StoppedReplica.read(database);
+      this.directory = part(readOnly ? NodeDirectory.readOnly(path) : NodeDirectory.open(path));
+      this.identity = before(directory);
+      Path raft = directory.raftLogs();
       this.logs =
           part(
-              ForcedCluster.open(
-                  this.directory.raftLogs(), identity.getCluster(), this.directory.recovering()));
-      StoreOptions options =
-          StoreOptions.defaults("n" + identity.getNodeId()).withStaging(this.directory.snapshots());
-      this.store = part(SqliteReplicaStore.open(database, options));
-      check(database);
+              readOnly
+                  ? ForcedCluster.readOnly(raft, identity.getCluster(), directory.recovering())
+                  : ForcedCluster.open(raft, identity.getCluster(), directory.recovering()));
+      this.file = check(found);
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
@@ -85,12 +92,12 @@ public final class ForcedRecovery implements AutoCloseable {
   }
 
   /**
-   * Opens a stopped node.
+   * Finds what a recovery of a stopped node would keep. Creates and changes no file.
    *
    * @param directory {@code <raft-path>/node-<id>}
    * @throws IOException when there is none, it runs, or file and directory do not belong together
    */
-  public static ForcedRecovery open(Path directory, Path database) throws IOException {
+  public static Findings preview(Path directory, Path database) throws IOException {
     if (!Files.isRegularFile(directory.resolve("identity"))) {
       throw new IOException(
           "cannot recover from %s: there is no node; give the raft-path of the survivor"
@@ -102,7 +109,21 @@ public final class ForcedRecovery implements AutoCloseable {
                   .formatted(directory, database)
               + " changes; recover on another survivor, or restore a backup");
     }
-    return new ForcedRecovery(directory, database);
+    try (ForcedRecovery recovery = new ForcedRecovery(directory, database, true)) {
+      return recovery.look();
+    }
+  }
+
+  /**
+   * Recovers a node that {@link #preview} accepts.
+   *
+   * @return id of the new cluster
+   * @throws IOException also when another node of the cluster answers
+   */
+  public static String run(Path directory, Path database) throws IOException {
+    try (ForcedRecovery recovery = new ForcedRecovery(directory, database, false)) {
+      return recovery.found(recovery.look());
+    }
   }
 
   /** What the node was before a recovery that may have broken off. */
@@ -117,13 +138,14 @@ public final class ForcedRecovery implements AutoCloseable {
     return stored.toBuilder().setCluster(cluster).clearFormer().addAllFormer(former).build();
   }
 
-  private void check(Path database) throws IOException {
+  private StoppedReplica check(Optional<StoppedReplica> found) throws IOException {
     String cannot = "cannot recover node %d: ".formatted(identity.getNodeId());
     List<String> clusters = new ArrayList<>(identity.getFormerList());
     clusters.add(identity.getCluster());
     directory.recovering().ifPresent(clusters::add);
-    if (store.state().file() != identity.getFile()
-        || store.meta("cluster").filter(clusters::contains).isEmpty()) {
+    if (found.isEmpty()
+        || found.get().state().file() != identity.getFile()
+        || found.get().cluster().filter(clusters::contains).isEmpty()) {
       throw new IOException(
           cannot
               + "%s is not the file that directory %s belongs to; put the right one back"
@@ -133,18 +155,19 @@ public final class ForcedRecovery implements AutoCloseable {
     for (Survived log : logs.survived()) {
       begin = Math.max(begin, log.floor().position());
     }
-    if (store.facts().mustInstall() || store.state().position() < begin) {
+    long position = found.get().state().position();
+    if (found.get().mustInstall() || position < begin) {
       throw new IOException(
           cannot
               + "%s is at position %d and waits for a snapshot of position %d or later, which"
-                  .formatted(database, store.state().position(), begin)
+                  .formatted(database, position, begin)
               + " only a lost node could give; recover on another survivor, or restore a backup");
     }
+    return found.get();
   }
 
-  /** Looks without changing anything. */
-  public Findings look() throws IOException {
-    Completeness complete = new Completeness(store.state());
+  private Findings look() throws IOException {
+    Completeness complete = new Completeness(file.state());
     List<Survived> survived = logs.survived();
     for (Survived log : survived) {
       if (!log.log().isOrderLog()) {
@@ -158,21 +181,18 @@ public final class ForcedRecovery implements AutoCloseable {
         identity.getClusterName() + " " + identity.getCluster(),
         logs.members(),
         survived,
-        store.state().position(),
-        store.pendingChanges(store.state().newestOwnSeq()),
+        file.state().position(),
+        file.pending(),
         complete.incomplete() ? complete.last() : end,
         complete.lost());
   }
 
-  /**
-   * Does it.
-   *
-   * @return id of the new cluster
-   * @throws IOException also when another node of the cluster answers
-   */
-  public String found(Findings findings) throws IOException {
+  private String found(Findings findings) throws IOException {
     Member self = self(findings);
     checkAlone(findings);
+    StoreOptions options =
+        StoreOptions.defaults("n" + identity.getNodeId()).withStaging(directory.snapshots());
+    SqliteReplicaStore store = part(SqliteReplicaStore.open(database, options));
     String cluster = directory.recovering().orElseGet(() -> UUID.randomUUID().toString());
     directory.recovering(Optional.of(cluster));
     logs.found(cluster, self, findings.kept());

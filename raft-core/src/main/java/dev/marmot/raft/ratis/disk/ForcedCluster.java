@@ -60,11 +60,27 @@ public final class ForcedCluster implements AutoCloseable {
    */
   public static ForcedCluster open(Path path, String cluster, Optional<String> begun)
       throws IOException {
+    return of(
+        path,
+        RaftDirectory.open(existing(path), new RaftNames(cluster), begun.map(RaftNames::new)));
+  }
+
+  /** The same without a lock or any other write; not for {@link #found}. */
+  public static ForcedCluster readOnly(Path path, String cluster, Optional<String> begun)
+      throws IOException {
+    return of(
+        path,
+        RaftDirectory.readOnly(existing(path), new RaftNames(cluster), begun.map(RaftNames::new)));
+  }
+
+  private static Path existing(Path path) throws IOException {
     if (!Files.isDirectory(path)) {
       throw new IOException("cannot recover from " + path + ": there is no raft directory");
     }
-    RaftDirectory directory =
-        RaftDirectory.open(path, new RaftNames(cluster), begun.map(RaftNames::new));
+    return path;
+  }
+
+  private static ForcedCluster of(Path path, RaftDirectory directory) throws IOException {
     try {
       if (directory.logs().isEmpty()) {
         throw new IOException("cannot recover from " + path + ": it holds no raft logs");

@@ -10,6 +10,7 @@ import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.protocol.TermIndex;
 import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -44,14 +45,20 @@ public final class RaftDirectory implements AutoCloseable {
       TermIndex.valueOf(0, RaftLog.INVALID_LOG_INDEX - 1);
 
   private final Path directory;
-  private final FileChannel lock;
+  private final Closeable lock;
   private final RaftNames groups;
+
+  /** Names that an interrupted rename has given some logs; only in a read-only directory. */
+  private final Optional<RaftNames> renamed;
+
   private volatile List<RaftPeer> founders = List.of();
 
-  private RaftDirectory(Path directory, FileChannel lock, RaftNames groups) {
+  private RaftDirectory(
+      Path directory, Closeable lock, RaftNames groups, Optional<RaftNames> renamed) {
     this.directory = directory;
     this.lock = lock;
     this.groups = groups;
+    this.renamed = renamed;
   }
 
   public static RaftDirectory open(Path directory, RaftNames groups) throws IOException {
@@ -81,7 +88,7 @@ public final class RaftDirectory implements AutoCloseable {
                 + directory
                 + ": another running node uses it; stop that node or choose another directory");
       }
-      RaftDirectory opened = new RaftDirectory(directory, lock, groups);
+      RaftDirectory opened = new RaftDirectory(directory, lock, groups, Optional.empty());
       if (renamed.isPresent()) {
         opened.rename(renamed.get(), groups);
       }
@@ -91,6 +98,18 @@ public final class RaftDirectory implements AutoCloseable {
       lock.close();
       throw e;
     }
+  }
+
+  /** For a caller that only reads: takes no lock, and leaves an interrupted rename as it is. */
+  static RaftDirectory readOnly(Path directory, RaftNames groups, Optional<RaftNames> renamed)
+      throws IOException {
+    RaftDirectory opened = new RaftDirectory(directory, () -> {}, groups, renamed);
+    opened.check();
+    return opened;
+  }
+
+  private Optional<LogId> log(RaftGroupId group) {
+    return groups.log(group).or(() -> renamed.flatMap(names -> names.log(group)));
   }
 
   private static boolean tryLock(FileChannel channel) throws IOException {
@@ -105,7 +124,7 @@ public final class RaftDirectory implements AutoCloseable {
 
   private void check() throws IOException {
     for (RaftGroupId group : groupsOnDisk()) {
-      if (groups.log(group).isEmpty()) {
+      if (log(group).isEmpty()) {
         throw new IOException(
             "cannot use raft directory "
                 + directory
@@ -235,12 +254,16 @@ public final class RaftDirectory implements AutoCloseable {
   /** Logs that exist on disk, in order. */
   public NavigableSet<LogId> logs() throws IOException {
     NavigableSet<LogId> logs = new TreeSet<>();
-    groupsOnDisk().forEach(group -> groups.log(group).ifPresent(logs::add));
+    groupsOnDisk().forEach(group -> log(group).ifPresent(logs::add));
     return logs;
   }
 
   public Path group(LogId log) {
-    return directory.resolve(groups.groupId(log).getUuid().toString());
+    return renamed.map(names -> group(names, log)).filter(Files::exists).orElse(group(groups, log));
+  }
+
+  private Path group(RaftNames names, LogId log) {
+    return directory.resolve(names.groupId(log).getUuid().toString());
   }
 
   /** Other files, like the lock, are not named by a UUID. */
