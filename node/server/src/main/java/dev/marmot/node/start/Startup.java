@@ -154,7 +154,7 @@ public final class Startup {
       return member(cluster.get().getIdentity());
     }
     if (stored.isPresent() && config.raft().join().isPresent()) {
-      return stored.get();
+      return member(stored.get());
     }
     boolean movable =
         config.security().trust().asksForProof()

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.config.KeptDefaults;
+import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.start.Startup;
 import dev.marmot.sqlite.upgrade.FormatOneFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,6 +116,21 @@ final class FormatOneMigrationTest {
     migrate(cluster.config(3, EXPOSED));
 
     assertThatThrownBy(() -> config(EXPOSED)).hasMessageContaining("give tls-cert");
+  }
+
+  /** All nodes stop to change this option, so the first to start finds nobody. */
+  @Test
+  void aJoinedNodeThatStartsFirst_takesItsNewSchemaOption() throws IOException {
+    String free = LocalPorts.choose(1).bootstrap(1).substring("1@".length());
+    NodeConfig config =
+        config(Map.of("join", free, "bind", "127.0.0.1:1", "replicate-schema", "on"));
+    migrate(config);
+
+    try (NodeDirectory directory = NodeDirectory.open(cluster.directory(3))) {
+      Startup.Prepared prepared = new Startup(config, directory, step -> {}).prepare();
+      prepared.store().close();
+      assertThat(prepared.identity().getSchema()).isTrue();
+    }
   }
 
   private Path database() {
