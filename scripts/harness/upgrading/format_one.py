@@ -1,6 +1,7 @@
 """The upgrade from format 1: stop all nodes, and start this version with the same command lines."""
 import json
 import os
+import shutil
 import subprocess
 import time
 
@@ -129,10 +130,14 @@ def _check_membership(home: str, old: str) -> None:
             status = two.status()
             expect("members and shards", f"{[m['node'] for m in status['members']]}, {len(status['logs']) - 1}",
                    "[1, 2], 2")
-            if not more:
-                three.launcher = LAUNCHER
-                three.start()
-                wait(lambda: not three.alive, "the removed node to exit", 60)
+            three.launcher = old if more else LAUNCHER
+            if more:
+                shutil.rmtree(three.raft)  # a new node of format 1
+            three.start()
+            wait(lambda: not three.alive, "node 3 to exit", 60)
+            if more:
+                expect("an old node that joins", three.said()[-600:], "version is incompatible")
+            else:
                 expect("the removed node", f"exits with {three.process.returncode}", "exits with 6")
             members.kill_all()
 
