@@ -164,7 +164,10 @@ class Trial:
         """
         wrong, nodes = self.outcome.wrong, self.nodes
         wrong += judge.schemas({node.number: judge.schema(node.db) for node in nodes})
-        wrong += [str(anomaly) for anomaly in fates.unequal({n.number: rows.read_contents(n.db) for n in nodes})]
+        found = {node.number: rows.read_contents(node.db) for node in nodes}
+        for tables in found.values():
+            tables.pop(judge.LOCK_TABLE, None)
+        wrong += [str(anomaly) for anomaly in fates.unequal(found)]
         wrong += judge.notes(nodes[0].db, written, conflicts)
         wrong += [f"a write on node {node} failed: {text}" for node, each in written.items() for text in each.errors]
         for node in nodes:
