@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,7 +114,7 @@ final class StoredReleasesTest {
   }
 
   private ControlPlane control(int node) {
-    return nodes.get(node).control();
+    return Objects.requireNonNull(nodes.get(node)).control();
   }
 
   private StatusReply status(int node) {

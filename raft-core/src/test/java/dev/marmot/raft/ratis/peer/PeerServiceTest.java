@@ -58,7 +58,7 @@ class PeerServiceTest {
 
   @Test
   void aGrpcServer_isReportedAsANodeOfFormatOne() throws Exception {
-    try (ServerSocket old = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+    try (ServerSocket old = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         PeerLink link =
             new PeerLink(
                 of("test", TWO), new Member(ONE, "127.0.0.1", old.getLocalPort()), timer)) {
