@@ -246,6 +246,12 @@ final class MembershipChangeTest {
     }
     assertThatThrownBy(() -> ForcedCluster.open(survivor, "test", Optional.empty()))
         .hasMessageContaining("belongs to another cluster");
+    // A preview after a break reads the renamed logs, and does not rename them back.
+    try (ForcedCluster read = ForcedCluster.readOnly(survivor, "test", Optional.of("test again"))) {
+      assertThat(read.survived().get(0).last()).isEqualTo(kept);
+    }
+    assertThatThrownBy(() -> ForcedCluster.readOnly(survivor, "test", Optional.empty()))
+        .hasMessageContaining("belongs to another cluster");
     // As after a break: what was done is done again.
     try (ForcedCluster forced = ForcedCluster.open(survivor, "test", Optional.of("test again"))) {
       assertThat(forced.survived().get(0).last()).isEqualTo(kept);

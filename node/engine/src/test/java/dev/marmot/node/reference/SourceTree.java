@@ -61,6 +61,10 @@ public final class SourceTree {
     return String.valueOf(javaFile.getFileName()).replace(".java", "");
   }
 
+  public static Path absolute(Path file) {
+    return ROOT.resolve(file);
+  }
+
   public static boolean exists(Path file) {
     return Files.exists(ROOT.resolve(file));
   }
