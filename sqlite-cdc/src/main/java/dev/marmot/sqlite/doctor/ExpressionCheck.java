@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -129,7 +130,7 @@ final class ExpressionCheck {
       }
       if (!call && isColumn(expression, token) && generated.containsKey(word)) {
         // Taken out meanwhile: a column called real would recur in CAST(x AS real).
-        String definition = generated.remove(word);
+        String definition = Objects.requireNonNull(generated.remove(word));
         Optional<String> inner = cause(definition, declared.affinity(word), rows);
         generated.put(word, definition);
         if (inner.isPresent()) {

@@ -93,7 +93,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     if (group.topic() == Topic.TOOL) {
       return withRemedy("Warning", group, Rank.TOOL);
     }
-    String text = "Warning, %s: %s".formatted(names(group.findings()), first(group).split(": ")[0]);
+    String text =
+        "Warning, %s: %s".formatted(names(group.findings()), first(group).split(": ", 2)[0]);
     return new Line(
         group.topic() == Topic.VERSION ? Rank.LOSS : Rank.WARNING, text, group.findings().size());
   }

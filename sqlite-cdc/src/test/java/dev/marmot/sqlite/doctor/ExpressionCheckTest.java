@@ -43,7 +43,9 @@ class ExpressionCheckTest {
     return examine(columns, index).findings().stream()
         .filter(finding -> finding.topic() == Topic.VERSION)
         .map(Finding::what)
-        .map(what -> what.replace("can differ between SQLite versions: it ", "").split(", so ")[0])
+        .map(
+            what ->
+                what.replace("can differ between SQLite versions: it ", "").split(", so ", 2)[0])
         .toList();
   }
 
