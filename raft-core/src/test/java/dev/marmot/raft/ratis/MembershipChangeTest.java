@@ -246,12 +246,7 @@ final class MembershipChangeTest {
     }
     assertThatThrownBy(() -> ForcedCluster.open(survivor, "test", Optional.empty()))
         .hasMessageContaining("belongs to another cluster");
-    // A preview after a break reads the renamed logs, and does not rename them back.
-    try (ForcedCluster read = ForcedCluster.readOnly(survivor, "test", Optional.of("test again"))) {
-      assertThat(read.survived().get(0).last()).isEqualTo(kept);
-    }
-    assertThatThrownBy(() -> ForcedCluster.readOnly(survivor, "test", Optional.empty()))
-        .hasMessageContaining("belongs to another cluster");
+    assertPreviewReadsRenamedLogs(survivor, kept);
     // As after a break: what was done is done again.
     try (ForcedCluster forced = ForcedCluster.open(survivor, "test", Optional.of("test again"))) {
       assertThat(forced.survived().get(0).last()).isEqualTo(kept);
@@ -279,5 +274,14 @@ final class MembershipChangeTest {
     cluster.stop(3);
     cluster.move(3);
     assertThatThrownBy(() -> cluster.start(3)).hasMessageContaining("the other nodes know it at");
+  }
+
+  /** A preview after a break does not rename the logs back. */
+  private static void assertPreviewReadsRenamedLogs(Path survivor, long last) throws IOException {
+    try (ForcedCluster read = ForcedCluster.readOnly(survivor, "test", Optional.of("test again"))) {
+      assertThat(read.survived().get(0).last()).isEqualTo(last);
+    }
+    assertThatThrownBy(() -> ForcedCluster.readOnly(survivor, "test", Optional.empty()))
+        .hasMessageContaining("belongs to another cluster");
   }
 }

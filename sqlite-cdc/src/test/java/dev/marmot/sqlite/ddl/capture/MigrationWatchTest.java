@@ -258,13 +258,13 @@ class MigrationWatchTest {
   }
 
   @Test
-  void schemaThatKeepsChanging_isTakenAfterTenSeconds() throws SQLException {
-    for (int i = 0; i < 25; i++) {
+  void schemaThatKeepsChanging_isTakenAfterAHundredSeconds() throws SQLException {
+    for (int i = 0; i < 250; i++) {
       file.run("CREATE TABLE t" + i + "(a)");
       assertThat(file.looksSettledAfter(Duration.ofMillis(400))).isFalse();
     }
     file.run("CREATE TABLE last(a)");
     assertThat(file.looksSettledAfter(Duration.ofMillis(400))).isTrue();
-    assertThat(file.news()).hasSize(26);
+    assertThat(file.news()).hasSize(251);
   }
 }

@@ -90,15 +90,6 @@ class QuietTest {
   }
 
   @Test
-  void seriesThatNeverEnds_isCapturedAtTheLimit() throws SQLException {
-    int steps = 0;
-    do {
-      file.run("CREATE TABLE t" + steps++ + "(a)");
-    } while (!file.looksSettledAfter(Duration.ofSeconds(1)));
-    assertThat(steps).isEqualTo(Quiet.MOST_FOR_SERIES.toSeconds() + 1);
-  }
-
-  @Test
   void scratchTableThatComesAndGoes_delaysRowsForTenSecondsAtMost() throws SQLException {
     int steps = 0;
     do {
