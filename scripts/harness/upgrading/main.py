@@ -1,6 +1,8 @@
 """The command scripts/check-upgrade."""
 import os
+import re
 import subprocess
+from pathlib import Path
 
 from .. import command
 from ..node import SCRIPTS
@@ -16,6 +18,9 @@ def build(commit: str, folder: str) -> str:
     sources = subprocess.run(["git", "archive", commit], cwd=os.path.dirname(SCRIPTS), stdout=subprocess.PIPE,
                              check=True).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True)
+    # Error Prone only checks, and takes half the time of the build.
+    pom = Path(folder, "pom.xml")
+    pom.write_text(re.sub("<arg>-Xplugin:ErrorProne[^<]*</arg>", "", pom.read_text("utf-8")), "utf-8")
     launcher = os.path.join(folder, "scripts", "marmot")
     subprocess.run([launcher, "--version"], check=True)
     return launcher
