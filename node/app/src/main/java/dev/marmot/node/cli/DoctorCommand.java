@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 /** {@code marmot doctor}. Confined to the main thread. */
 @Command(
     description =
-        "Checks whether a database can be replicated, without changing it. Prints a"
+        "Checks whether a database can be replicated; changes nothing. Prints a"
             + " verdict; --verbose adds every finding. Exits with 5 if the file or a table cannot"
             + " replicate.",
     mixinStandardHelpOptions = true,
