@@ -39,7 +39,7 @@ class Collector(http.server.BaseHTTPRequestHandler):
 
 def examples(tools):
     """The examples for containers, and completion in real shells."""
-    dist = os.path.join(os.path.dirname(SCRIPTS), "node", "src", "dist")
+    dist = os.path.join(os.path.dirname(SCRIPTS), "node", "app", "src", "dist")
     output(f"{tools}/hadolint", "Dockerfile", cwd=dist)
     output(f"{tools}/kubernetes-validate", "--strict", "kubernetes.yaml", cwd=dist)
     output(f"{tools}/check-jsonschema", "--builtin-schema=vendor.compose-spec", "compose.yaml", cwd=dist)
