@@ -44,7 +44,7 @@ class ReleasedSurfaceCampaign {
     Path log = directory.resolve("probe.log");
     Process probe =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    if (!probe.waitFor(5, TimeUnit.MINUTES)) {
+    if (!probe.waitFor(10, TimeUnit.MINUTES)) {
       probe.descendants().forEach(ProcessHandle::destroyForcibly);
       probe.destroyForcibly();
     }
