@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Nodes in this JVM with real logs on disk, on loopback. Confined to the test thread. */
@@ -322,7 +323,9 @@ final class TestCluster implements AutoCloseable {
             () -> nodes.values().stream().map(TestCluster::leaders).distinct().toList(),
             views ->
                 views.size() == 1
-                    && views.get(0).size() >= shards + 1
+                    && IntStream.rangeClosed(0, shards)
+                        .mapToObj(LogId::new)
+                        .allMatch(views.get(0)::containsKey)
                     && nodes.keySet().containsAll(views.get(0).values()))
         .get(0);
   }

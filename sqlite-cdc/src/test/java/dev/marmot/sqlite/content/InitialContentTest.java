@@ -125,22 +125,23 @@ class InitialContentTest {
   @Test
   void whileTheApplicationWrites_nothingLiesBetweenContentAndChanges() throws Exception {
     Path file = file("app.db", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-    try (SqliteReplicaStore store = open(file)) {
-      AtomicBoolean stop = new AtomicBoolean();
-      Future<?> writer = CompletableFuture.runAsync(() -> write(file, stop));
-      try {
-        long rows = 0;
-        for (int round = 0; round < 20; round++) {
-          // SQLite's lock is not fair: without this, the writer may not get it in any round.
-          await().pollInterval(Duration.ofMillis(1)).until(() -> store.newestSeq() > 0);
-          long before = rows;
-          rows = take(file).get(0).rows();
-          assertThat(rows).isGreaterThan(before).isEqualTo(number(file, UNLOGGED));
-        }
-      } finally {
-        stop.set(true);
-        writer.get();
+    open(file).close(); // an open store would refill the change log that each round empties
+    AtomicBoolean stop = new AtomicBoolean();
+    Future<?> writer = CompletableFuture.runAsync(() -> write(file, stop));
+    try {
+      long rows = 0;
+      for (int round = 0; round < 20; round++) {
+        long before = rows;
+        // SQLite's lock is not fair: without this, the writer may not get it in any round.
+        await()
+            .pollInterval(Duration.ofMillis(1))
+            .until(() -> number(file, "SELECT count(*) FROM t") > before);
+        rows = take(file).get(0).rows();
+        assertThat(rows).isGreaterThan(before).isEqualTo(number(file, UNLOGGED));
       }
+    } finally {
+      stop.set(true);
+      writer.get();
     }
   }
 
