@@ -42,20 +42,19 @@ public final class WriteSide implements AutoCloseable {
   private final Connection connection;
   private final Query beginDeferred;
   private final Query beginImmediate;
-  private final Query raiseGuard;
-  private final Query emptyNotes;
-  private final Query lowerGuard;
+  private final TriggerGuard guard;
   private final Query commit;
 
   private final SchemaTracker<TableWriter> tracker;
   private final PendingKeys pending;
+  private final SettledLog settled;
   private final Bookkeeping books;
   private final KeptRows kept;
   private final Outlook outlook;
   private final TriggerSuspension triggers;
   private final Query newestSeq;
   private final Query trimLog;
-  private final Query forgetOwn;
+
   private final SetBackCheck setBack;
   private final FittedImages images;
   private final LoggedAgain again;
@@ -65,7 +64,7 @@ public final class WriteSide implements AutoCloseable {
   private long seqFloor;
   private long newest;
   private long lockedNanos;
-  private boolean logged;
+
   private @Nullable RowWatcher watcher;
   private @Nullable MigrationState migration;
 
@@ -91,13 +90,12 @@ public final class WriteSide implements AutoCloseable {
     this.again = new LoggedAgain(tracker);
     this.beginDeferred = new Query(connection, "BEGIN");
     this.beginImmediate = new Query(connection, "BEGIN IMMEDIATE");
-    this.raiseGuard = new Query(connection, "INSERT INTO main.__marmot_guard VALUES(1)");
-    this.emptyNotes = new Query(connection, "DELETE FROM main.__marmot_note");
-    this.lowerGuard = new Query(connection, "DELETE FROM main.__marmot_guard");
+    this.guard = new TriggerGuard(connection);
     this.commit = new Query(connection, "COMMIT");
 
     this.options = options;
     this.pending = PendingKeys.open(connection);
+    this.settled = new SettledLog(connection, tracker);
     this.books = Bookkeeping.open(connection);
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());
     this.kept.begin();
@@ -111,7 +109,6 @@ public final class WriteSide implements AutoCloseable {
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
     this.setBack = new SetBackCheck(connection, memory);
     this.keys = new ReservedKeys(connection, tracker, options, memory.state().minEpoch().keySet());
-    this.forgetOwn = new Query(connection, "DELETE FROM main.__marmot_change_log WHERE seq>?1");
   }
 
   public static WriteSide open(
@@ -222,7 +219,7 @@ public final class WriteSide implements AutoCloseable {
     if (!tracker.current()) {
       tracker.refresh(seqFloor);
       // Keys may be equal by other rules now, and tables may have other numbers.
-      pending.restart();
+      restartLog();
     }
   }
 
@@ -243,6 +240,7 @@ public final class WriteSide implements AutoCloseable {
       } else {
         readAhead();
       }
+      settled.catchUp(newestSeq.number(0));
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
@@ -255,10 +253,9 @@ public final class WriteSide implements AutoCloseable {
       throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
-    logged = false;
     again.begin();
-    raiseGuard.update();
-    emptyNotes.update();
+    guard.begin();
+    settled.settle(newest);
     if (later) {
       pending.readLater(tracker.changeLog(), tracker.tables(), applied, newest);
     } else {
@@ -273,7 +270,7 @@ public final class WriteSide implements AutoCloseable {
     lockedNanos = System.nanoTime();
     migration = state;
     tracker.reread();
-    pending.restart();
+    restartLog();
     newest = newestSeq.number(0);
   }
 
@@ -291,8 +288,13 @@ public final class WriteSide implements AutoCloseable {
 
   /** The log was cut on purpose, in the present transaction: it is read from its beginning. */
   public void logWasCut() throws SQLException {
-    pending.restart();
+    restartLog();
     seqFloor = 0;
+  }
+
+  private void restartLog() throws SQLException {
+    pending.restart();
+    settled.restart();
   }
 
   private void checkSetBack(ReplicaState state) throws SQLException {
@@ -367,21 +369,17 @@ public final class WriteSide implements AutoCloseable {
 
   /** From now on the hooks log what this transaction writes, as if the application wrote it. */
   public void logWrites() throws SQLException {
-    lowerGuard.update();
-    logged = true;
+    guard.logWrites();
   }
 
   public void commit() throws SQLException {
     kept.conflicts().trim();
     triggers.restore(tracker.schemaVersion());
-    lowerGuard.update();
-    if (!logged) {
-      // The write lock is held since the beginning: whatever came since, this transaction logged.
-      forgetOwn.bind(1, newest).update();
-    }
+    guard.end(newest);
     again.log(connection);
     commit.update();
     migration = null;
+    settled.committed();
     seqFloor = Math.max(seqFloor, pending.committed());
   }
 

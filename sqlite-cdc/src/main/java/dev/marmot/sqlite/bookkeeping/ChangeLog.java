@@ -8,6 +8,7 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,8 +26,11 @@ public final class ChangeLog implements AutoCloseable {
   private final Query cause;
   private final Query cancel;
   private final int width;
+  private final PossibleDeletes possible;
 
-  private ChangeLog(Connection connection, String select, int width) throws SQLException {
+  private ChangeLog(Connection connection, String select, int width, DatabaseSchema schema)
+      throws SQLException {
+    this.possible = new PossibleDeletes(connection, schema);
     this.tail = new Query(connection, select + ">?1 ORDER BY seq");
     this.one = new Query(connection, select + "=?1");
     this.heldBack =
@@ -38,7 +42,7 @@ public final class ChangeLog implements AutoCloseable {
   }
 
   /** Prepares for the log's present width: it has as many key columns as the widest key. */
-  public static ChangeLog open(Connection connection) throws SQLException {
+  public static ChangeLog open(Connection connection, DatabaseSchema schema) throws SQLException {
     int width;
     try (Query query =
         new Query(
@@ -58,7 +62,7 @@ public final class ChangeLog implements AutoCloseable {
             .collect(Collectors.joining(" OR "));
     String select =
         "SELECT seq,tbl" + keys + ",(" + large + ") FROM main.__marmot_change_log WHERE seq";
-    return new ChangeLog(connection, select, width);
+    return new ChangeLog(connection, select, width, schema);
   }
 
   /** Rows whose keys were passed over because their rows are too large to be sent, in order. */
@@ -191,13 +195,24 @@ public final class ChangeLog implements AutoCloseable {
     return row.number(2 + width) != 0;
   }
 
-  /** Rows after a row, in order, until the visitor has enough. */
+  /**
+   * Rows after a row, in order, until the visitor has enough. A possible delete of a row that
+   * exists names no table.
+   */
   public void tail(long after, Visitor visitor) throws SQLException {
     tail.bind(1, after).whileTrue(row -> visitor.visit(row.number(0), table(row), row));
   }
 
-  private static long table(Query.Row row) throws SQLException {
-    return Math.abs(row.number(1)) % HookSql.RESENT;
+  private long table(Query.Row row) throws SQLException {
+    long logged = row.number(1);
+    long number = Math.abs(logged) % HookSql.RESENT;
+    return logged < HookSql.POSSIBLE || possible.isDelete(number, row.number(0))
+        ? number
+        : Hooks.NO_TABLE;
+  }
+
+  public PossibleDeletes possibleDeletes() {
+    return possible;
   }
 
   /** How a row of the log came about. */
@@ -223,7 +238,7 @@ public final class ChangeLog implements AutoCloseable {
 
     /** Whether Marmot made it to send a row that was there. */
     public boolean resent() {
-      return table >= HookSql.RESENT && !withdrawn();
+      return table >= HookSql.RESENT && table < HookSql.WITHDRAWN;
     }
 
     /**
@@ -231,7 +246,7 @@ public final class ChangeLog implements AutoCloseable {
      * to be sent.
      */
     public boolean withdrawn() {
-      return table >= HookSql.WITHDRAWN;
+      return table >= HookSql.WITHDRAWN && table < HookSql.POSSIBLE;
     }
   }
 
@@ -262,6 +277,7 @@ public final class ChangeLog implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     tail.close();
+    possible.close();
     one.close();
     heldBack.close();
     cause.close();

@@ -31,8 +31,8 @@ final class LogRefill {
     long offset = Math.max(seqFloor, ChangeLog.newest(connection));
     Statements.execute(
         connection,
-        "UPDATE main.%s SET seq=seq+%d, tbl=abs(tbl)%%%d WHERE tbl<%3$d"
-            .formatted(LOG, offset, HookSql.RESENT));
+        "UPDATE main.%s SET seq=seq+%d, tbl=iif(tbl<0,abs(tbl)%%%d,tbl) WHERE tbl<%3$d OR tbl>%d"
+            .formatted(LOG, offset, HookSql.RESENT, HookSql.POSSIBLE));
     // What an earlier refill logged follows again.
     Statements.execute(connection, "DELETE FROM main.%s WHERE seq<=%d".formatted(LOG, offset));
     Statements.execute(connection, "DELETE FROM main.__marmot_held_back");

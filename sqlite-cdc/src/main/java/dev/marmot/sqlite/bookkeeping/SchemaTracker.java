@@ -54,7 +54,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     this.identities =
         schemaReplicates ? Optional.of(new KnownIdentities(connection)) : Optional.empty();
     this.tables = tables(installed);
-    this.changeLog = ChangeLog.open(connection);
+    this.changeLog = ChangeLog.open(connection, installed.schema());
   }
 
   private TableSet<T> tables(Installed installed) throws SQLException {
@@ -175,7 +175,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     tables.close();
     changeLog.close();
     tables = tables(installed);
-    changeLog = ChangeLog.open(connection);
+    changeLog = ChangeLog.open(connection, installed.schema());
     undone = false;
   }
 

@@ -85,7 +85,7 @@ public final class HeldBack implements AutoCloseable {
     Map<Long, TableSchema> tables = new HashMap<>();
     schema.tables().values().forEach(table -> tables.put(table.id(), table));
     List<HeldBackRow> rows = new ArrayList<>();
-    try (ChangeLog log = ChangeLog.open(connection);
+    try (ChangeLog log = ChangeLog.open(connection, schema);
         Query query =
             new Query(
                 connection,

@@ -111,7 +111,7 @@ public final class Reading implements AutoCloseable {
       byId.put(table.id(), table);
       keys.put(table.id(), keys(table));
     }
-    try (ChangeLog log = ChangeLog.open(connection)) {
+    try (ChangeLog log = ChangeLog.open(connection, schema)) {
       ChangeLog.Visitor visitor =
           (seq, id, row) -> {
             TableSchema table = byId.get(id);

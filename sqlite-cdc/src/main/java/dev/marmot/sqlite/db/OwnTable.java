@@ -89,10 +89,10 @@ public enum OwnTable {
    */
   CHANGE_LOG("seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER, k0 BLOB, k1 BLOB"),
 
-  /** Holds a row while Marmot itself writes, so that the hooks log nothing. */
+  /** Holds a row while Marmot itself writes, so that the triggers note no key. */
   GUARD("x BLOB"),
 
-  /** Keys that a statement may be about to replace. */
+  /** The key that an insert supplies itself, where SQLite could choose one. */
   NOTE("tbl INTEGER, k0 BLOB, k1 BLOB"),
 
   /** The next number for a table. */

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.hooks;
 
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -33,17 +34,15 @@ final class NewTriggers {
       }
       return;
     }
-    long version = Statements.number(connection, "PRAGMA main.schema_version");
-    Statements.execute(connection, "PRAGMA writable_schema=ON");
+    SchemaEdit.run(connection, texts.size(), () -> insert(connection));
+  }
+
+  private void insert(Connection connection) throws SQLException {
     try (Query insert =
         new Query(connection, "INSERT INTO main.sqlite_schema VALUES('trigger',?1,?2,0,?3)")) {
       for (Text text : texts) {
         insert.bind(1, text.name()).bind(2, text.table()).bind(3, text.sql()).update();
       }
-      Statements.execute(connection, "PRAGMA main.schema_version=" + (version + texts.size()));
-    } finally {
-      Statements.execute(connection, "PRAGMA writable_schema=RESET");
     }
-    Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema"); // parses them
   }
 }

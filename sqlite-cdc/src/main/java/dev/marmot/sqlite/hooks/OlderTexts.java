@@ -1,19 +1,23 @@
 package dev.marmot.sqlite.hooks;
 
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.SchemaReader;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
  * Rewrites the tables and triggers that an earlier release created: columns without a type, the
- * default of the change log's {@code mark}, and triggers that keep a column from being dropped.
- * Stateless.
+ * default of the change log's {@code mark}, and the triggers for displaced rows. Stateless.
  *
  * <p>The texts are edited in {@code sqlite_schema}, which changes no row. The triggers keep their
  * places there ({@link TriggerMarker}), and the remembered schema cookie advances with the file's,
@@ -25,16 +29,20 @@ public final class OlderTexts {
       Pattern.compile(
           "(INSERT INTO " + HookSql.LOG + "\\()(tbl(?:,k\\d+)+\\) (?:VALUES\\(|SELECT ))");
 
+  /** The triggers that found displaced rows through the table of notes. */
+  private static final Pattern NOTING = Pattern.compile("__marmot_\\d+_(q\\d+[iu]|r[iu]|n[iud])");
+
   private OlderTexts() {}
 
   /** Does nothing to a file of this release. In a write transaction. */
   public static void rewrite(Connection connection) throws SQLException {
     Map<String, String> texts = new HashMap<>();
+    Map<String, Deque<String>> probes = new HashMap<>();
     try (Query query =
         new Query(
             connection,
             """
-            SELECT name, sql, type='table' FROM main.sqlite_schema
+            SELECT name, sql, type='table', tbl_name FROM main.sqlite_schema
             WHERE (type='trigger' AND name GLOB '__marmot_[0-9]*') OR (type='table' AND name IN
               ('__marmot_meta','__marmot_change_log','__marmot_guard','__marmot_note'))
             """)) {
@@ -42,15 +50,21 @@ public final class OlderTexts {
           row -> {
             String old = row.text(1);
             String text = row.number(2) == 1 ? typed(old) : marking(old);
-            if (!text.equals(old)) {
+            if (NOTING.matcher(row.text(0)).matches()) {
+              probes
+                  .computeIfAbsent(Sql.fold(row.text(3)), table -> new ArrayDeque<>())
+                  .add(row.text(0));
+            } else if (!text.equals(old)) {
               texts.put(row.text(0), text);
             }
           });
     }
-    if (!texts.isEmpty()) {
-      addProbes(connection, texts);
-      write(connection, texts);
+    if (texts.isEmpty() && probes.isEmpty()) {
+      return;
     }
+    Collection<TableSchema> tables = new SchemaReader().read(connection).tables().values();
+    SchemaEdit.run(connection, 1, () -> write(connection, texts, probes, tables));
+    Statements.execute(connection, "UPDATE main.__marmot_schema SET cookie=cookie+1");
   }
 
   private static String typed(String table) {
@@ -63,31 +77,36 @@ public final class OlderTexts {
     return UNMARKED.matcher(trigger).replaceAll("$1mark,$2" + HookSql.MARK + ",");
   }
 
-  private static void addProbes(Connection connection, Map<String, String> texts)
+  /**
+   * @param probes names of the older triggers by table; the fewer new ones take their places
+   */
+  private static void write(
+      Connection connection,
+      Map<String, String> texts,
+      Map<String, Deque<String>> probes,
+      Collection<TableSchema> tables)
       throws SQLException {
-    for (TableSchema table : new SchemaReader().read(connection).tables().values()) {
-      HookSql.of(table)
-          .forEach(
-              (name, text) -> {
-                if (name.contains("_q") || name.contains("_r")) {
-                  texts.put(name, text);
-                }
-              });
-    }
-  }
-
-  private static void write(Connection connection, Map<String, String> texts) throws SQLException {
-    long cookie = Statements.number(connection, "PRAGMA main.schema_version");
-    Statements.execute(connection, "PRAGMA writable_schema=ON");
     try (Query update =
-        new Query(connection, "UPDATE main.sqlite_schema SET sql=?2 WHERE name=?1")) {
+            new Query(connection, "UPDATE main.sqlite_schema SET name=?2, sql=?3 WHERE name=?1");
+        Query delete = new Query(connection, "DELETE FROM main.sqlite_schema WHERE name=?1")) {
       for (Map.Entry<String, String> text : texts.entrySet()) {
-        update.bind(1, text.getKey()).bind(2, text.getValue()).update();
+        update.bind(1, text.getKey()).bind(2, text.getKey()).bind(3, text.getValue()).update();
       }
-      Statements.execute(connection, "PRAGMA main.schema_version=" + (cookie + 1));
-    } finally {
-      Statements.execute(connection, "PRAGMA writable_schema=RESET");
+      for (TableSchema table : tables) {
+        Deque<String> places = probes.getOrDefault(Sql.fold(table.name()), new ArrayDeque<>());
+        for (Map.Entry<String, String> hook : HookSql.of(table).entrySet()) {
+          if (hook.getKey().contains("_q") && !places.isEmpty()) {
+            update
+                .bind(1, places.remove())
+                .bind(2, hook.getKey())
+                .bind(3, hook.getValue())
+                .update();
+          }
+        }
+      }
+      for (String name : probes.values().stream().flatMap(Deque::stream).toList()) {
+        delete.bind(1, name).update();
+      }
     }
-    Statements.execute(connection, "UPDATE main.__marmot_schema SET cookie=cookie+1");
   }
 }

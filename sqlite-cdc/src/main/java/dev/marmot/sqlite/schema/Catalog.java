@@ -6,11 +6,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -20,7 +18,7 @@ final class Catalog {
 
   private final List<String> userTables = new ArrayList<>();
   private final Map<String, List<Entry>> triggers = new HashMap<>();
-  private final Set<String> written = new HashSet<>();
+
   private final Map<String, String> indexSql = new HashMap<>();
   private final Map<String, List<Entry>> definitions = new HashMap<>();
   private final Map<String, Kind> kinds = new HashMap<>();
@@ -62,9 +60,6 @@ final class Catalog {
       }
       case "trigger" -> {
         triggers.computeIfAbsent(Sql.fold(table), t -> new ArrayList<>()).add(entry);
-        if (!Sql.isOwn(entry.name())) {
-          written.addAll(TriggerSql.parse(entry.sql()).writes());
-        }
       }
       case "index" -> {
         indexSql.put(Sql.fold(entry.name()), entry.sql());
@@ -116,11 +111,6 @@ final class Catalog {
   /** The application's triggers on the table, in firing order. */
   List<Entry> userTriggers(String table) {
     return triggersOn(table).stream().filter(e -> !Sql.isOwn(e.name())).toList();
-  }
-
-  /** Whether a trigger of the application's, on whatever table or view, writes the table. */
-  boolean writtenByTriggers(String table) {
-    return written.contains(Sql.fold(table));
   }
 
   /** The CREATE INDEX text; empty for an index of a constraint. */

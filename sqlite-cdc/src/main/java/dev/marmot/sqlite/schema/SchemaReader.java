@@ -208,7 +208,7 @@ public final class SchemaReader {
               keep ? reads(catalog, table.name(), body) : List.of()));
     }
     maintained.addAll(written);
-    return table.withTriggers(triggers, catalog.writtenByTriggers(table.name()));
+    return table.withTriggers(triggers);
   }
 
   /** Functions of a trigger that cannot be called here. */

@@ -66,7 +66,6 @@ final class TableReader {
             stored(columns, key),
             unique,
             List.of(),
-            foreignKeyActions(table),
             kind == KeyKind.ROWID,
             List.of());
     if (id == 0 && kind == KeyKind.DECLARED) {
@@ -95,19 +94,6 @@ final class TableReader {
       }
     }
     return columns;
-  }
-
-  /** Whether a change of other rows may change rows of this table. */
-  private boolean foreignKeyActions(String table) throws SQLException {
-    try (PreparedStatement query =
-        connection.prepareStatement(
-            "SELECT 1 FROM pragma_foreign_key_list(?,'main') WHERE on_update NOT IN"
-                + " ('NO ACTION','RESTRICT') OR on_delete NOT IN ('NO ACTION','RESTRICT')")) {
-      query.setString(1, table);
-      try (ResultSet rows = query.executeQuery()) {
-        return rows.next();
-      }
-    }
   }
 
   private List<Index> indexes(String table) throws SQLException {

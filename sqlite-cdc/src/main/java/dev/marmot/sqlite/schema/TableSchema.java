@@ -17,8 +17,6 @@ import java.util.Optional;
  * @param columns stored columns outside the key, in table order
  * @param uniqueIndexes secondary UNIQUE indexes (not the key's own)
  * @param userTriggers the application's triggers on this table, in firing order
- * @param nested a trigger or a foreign key action may write the table while another write of it is
- *     under way
  * @param movable a row whose key SQLite chose may get another key when it is ordered
  *     (docs/internals/protocol.md#rows-that-move)
  * @param references columns that hold keys of rows that may get other ones
@@ -33,7 +31,6 @@ public record TableSchema(
     List<String> columns,
     List<UniqueIndex> uniqueIndexes,
     List<UserTrigger> userTriggers,
-    boolean nested,
     boolean movable,
     List<Reference> references,
     Ids ids) {
@@ -55,7 +52,6 @@ public record TableSchema(
       List<String> columns,
       List<UniqueIndex> uniqueIndexes,
       List<UserTrigger> userTriggers,
-      boolean nested,
       boolean movable,
       List<Reference> references) {
     this(
@@ -67,7 +63,6 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        nested,
         movable,
         references,
         Ids.OF_NAMES);
@@ -115,6 +110,11 @@ public record TableSchema(
       terms = List.copyOf(terms);
       columns = List.copyOf(columns);
       computed = List.copyOf(computed);
+    }
+
+    /** Whether a UNIQUE constraint of the table made it, so that it cannot be dropped. */
+    public boolean isConstraint() {
+      return name.startsWith("sqlite_autoindex_");
     }
 
     /** A generated column and the text that computes it. */
@@ -194,7 +194,6 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        nested,
         movable,
         references,
         ids);
@@ -211,14 +210,13 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        nested,
         movable,
         references,
         newIds);
   }
 
   /** The same table with what the triggers of the file mean for it. */
-  TableSchema withTriggers(List<UserTrigger> triggers, boolean written) {
+  TableSchema withTriggers(List<UserTrigger> triggers) {
     return new TableSchema(
         id,
         name,
@@ -228,7 +226,6 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         triggers,
-        nested || written,
         movable,
         references,
         ids);
@@ -250,7 +247,6 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        nested,
         mayMove,
         keysOfOthers,
         ids);

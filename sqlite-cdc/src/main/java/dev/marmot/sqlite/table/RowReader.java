@@ -65,10 +65,20 @@ public final class RowReader implements AutoCloseable {
 
   /**
    * The same of the rows that a stretch of the change log names, and last the number of the log's
-   * row. With its sign a key of the log has no affinity, as a parameter has none
-   * (sqlite.org/datatype3.html, section 3.2).
+   * row.
    */
   private static String selectLogged(TableSchema schema, long mostBytes) {
+    return ("SELECT %s,__marmot_change_log.seq FROM main.__marmot_change_log CROSS JOIN main.%s ON %s"
+            + " WHERE __marmot_change_log.seq BETWEEN ?1 AND ?2 ORDER BY __marmot_change_log.seq")
+        .formatted(columns(schema, mostBytes), Sql.quote(schema.name()), isLogged(schema));
+  }
+
+  /**
+   * The condition that a row of the table has the key in a row of the change log. With its sign a
+   * key of the log has no affinity, as a parameter has none (sqlite.org/datatype3.html, section
+   * 3.2).
+   */
+  public static String isLogged(TableSchema schema) {
     List<String> terms = new ArrayList<>();
     for (String key : keyNames(schema)) {
       int i = terms.size();
@@ -78,10 +88,7 @@ public final class RowReader implements AutoCloseable {
               : " COLLATE " + Sql.quote(schema.key().get(i).collation());
       terms.add(column(schema, key) + collation + "=+__marmot_change_log.k" + i);
     }
-    return ("SELECT %s,__marmot_change_log.seq FROM main.__marmot_change_log CROSS JOIN main.%s ON %s"
-            + " WHERE __marmot_change_log.seq BETWEEN ?1 AND ?2 ORDER BY __marmot_change_log.seq")
-        .formatted(
-            columns(schema, mostBytes), Sql.quote(schema.name()), String.join(" AND ", terms));
+    return String.join(" AND ", terms);
   }
 
   private static String columns(TableSchema schema, long mostBytes) {

@@ -34,40 +34,41 @@ class HookLogTest {
       assertThat(test.logOf("INSERT INTO t VALUES(2,'a') ON CONFLICT DO NOTHING")).isEmpty();
       assertThat(test.logOf("BEGIN; INSERT INTO t VALUES(3,'c'); ROLLBACK")).isEmpty();
       assertThat(test.logOf("UPDATE OR IGNORE t SET e='a' WHERE id=9")).isEmpty();
-      // What a no-op noted is forgotten by the next statement, not logged.
-      assertThat(test.logOf("INSERT INTO t VALUES(4,'d')")).containsExactly("t:4");
-      assertThat(test.query("SELECT count(*) FROM __marmot_note")).containsExactly("0");
     }
   }
 
   @Test
-  void notedRowThatIsDeletedOrMoved_isLoggedOnce() throws SQLException {
+  void collidingRowThatStays_isNotLogged_andOneThatIsDeletedLaterIs() throws SQLException {
     try (TestFile test =
         hooked(
             "CREATE TABLE t(k TEXT, n, e UNIQUE, PRIMARY KEY(k COLLATE NOCASE, n));"
                 + "INSERT INTO t VALUES('a',1,1),('b',2,2),('c',3,3)")) {
       assertThat(test.logOf("INSERT OR IGNORE INTO t VALUES('x',9,1),('x',9,2),('x',9,3)"))
           .isEmpty();
-      assertThat(test.logOf("DELETE FROM t WHERE e=1")).containsExactly("t:'a',1");
-      // Notes of other rows stay: the statement that made them may not be over.
-      assertThat(test.query("SELECT k0 FROM __marmot_note")).containsExactly("b", "c");
+      assertThat(
+              test.logOf(
+                  "INSERT OR IGNORE INTO t VALUES('x',9,1),('x',9,2); DELETE FROM t WHERE e=1"))
+          .containsOnly("t:'a',1");
       assertThat(test.logOf("UPDATE t SET n=8 WHERE e=2")).containsExactly("t:'b',8", "t:'b',2");
-      assertThat(test.query("SELECT count(*) FROM __marmot_note")).containsExactly("0");
-      assertThat(test.logOf("INSERT OR IGNORE INTO t VALUES('x',9,3)")).isEmpty();
-      assertThat(test.logOf("DELETE FROM t WHERE e=3")).containsExactly("t:'c',3");
-      assertThat(test.logOf("INSERT INTO t VALUES('z',9,9)")).containsExactly("t:'z',9");
     }
   }
 
   @Test
-  void noteWhoseRowIsDeletedBeforeTheCheck_isLoggedOnce() throws SQLException {
+  void anyNumberOfUniqueColumns_takesTwoMoreTriggers() throws SQLException {
+    try (TestFile test =
+        hooked("CREATE TABLE t(k TEXT PRIMARY KEY, e UNIQUE, f, g, UNIQUE(f,g))")) {
+      assertThat(test.query("SELECT name FROM sqlite_schema WHERE type='trigger'")).hasSize(5);
+    }
+  }
+
+  @Test
+  void collidingRowThatAUserTriggerDeletes_isLogged() throws SQLException {
     try (TestFile test =
         hooked(
             "CREATE TABLE t(id INTEGER PRIMARY KEY, e UNIQUE, f UNIQUE);"
                 + "INSERT INTO t VALUES(1,'a',1),(2,'b',2);"
                 + "CREATE TRIGGER x BEFORE INSERT ON t BEGIN DELETE FROM t WHERE id=1; END")) {
-      assertThat(test.logOf("REPLACE INTO t VALUES(3,'a',2)"))
-          .containsExactlyInAnyOrder("t:1", "t:3", "t:2");
+      assertThat(test.logOf("REPLACE INTO t VALUES(3,'a',2)")).containsOnly("t:1", "t:3", "t:2");
     }
   }
 
@@ -139,10 +140,11 @@ class HookLogTest {
           .containsExactlyInAnyOrder("t 1:3", "t 1:2");
       String probe =
           String.join(
-              "", test.query("SELECT sql FROM sqlite_schema WHERE name GLOB '__marmot_*_q0i'"));
+              "", test.query("SELECT sql FROM sqlite_schema WHERE name GLOB '__marmot_*_qi'"));
       String select =
           probe
-              .substring(probe.indexOf("SELECT 1,"), probe.indexOf("; END"))
+              .substring(probe.indexOf("SELECT "), probe.indexOf("; END"))
+              .replaceAll("INSERT INTO [^)]*\\)", "EXPLAIN QUERY PLAN")
               .replaceAll("NEW\\.\"[^\"]*\"", "1");
       assertThat(test.app("EXPLAIN QUERY PLAN " + select))
           .contains("INDEX u (<expr>=? AND <expr>=?)");
@@ -187,7 +189,7 @@ class HookLogTest {
   }
 
   @Test
-  void userTriggerThatWritesAnotherTableBetweenNoteAndCheck() throws SQLException {
+  void userTriggerThatWritesAnotherTableBetweenProbeAndWrite() throws SQLException {
     try (TestFile test =
         hooked(
             "CREATE TABLE t(id INTEGER PRIMARY KEY, e UNIQUE);"
@@ -210,20 +212,6 @@ class HookLogTest {
                 + "INSERT INTO c VALUES(7,1)")) {
       assertThat(test.logOf("PRAGMA foreign_keys=ON; DELETE FROM p"))
           .containsExactlyInAnyOrder("p:1", "c:7");
-    }
-  }
-
-  @Test
-  void guardKeepsTheProbesQuiet() throws SQLException {
-    try (TestFile test =
-        hooked(
-            "CREATE TABLE t(k TEXT PRIMARY KEY, e UNIQUE); INSERT INTO t VALUES('a',1),('b',2)")) {
-      assertThat(
-              test.logOf(
-                  "BEGIN; INSERT INTO __marmot_guard VALUES(1); REPLACE INTO t VALUES('c',1);"
-                      + "DELETE FROM __marmot_guard; COMMIT"))
-          .containsExactly("t:'c'");
-      assertThat(test.query("SELECT count(*) FROM __marmot_note")).containsExactly("0");
     }
   }
 

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,6 +76,27 @@ class OlderTextsTest {
 
       assertThat(test.query("SELECT cookie FROM __marmot_schema"))
           .isEqualTo(test.query("PRAGMA schema_version"));
+    }
+  }
+
+  @Test
+  void releasedTriggersForDisplacedRows_areReplacedInPlace() throws SQLException {
+    String older =
+        Stream.of("q0i", "q0u", "ni", "nu", "nd")
+            .map(
+                "CREATE TRIGGER __marmot_1_%s AFTER DELETE ON plain BEGIN SELECT 1; END;"
+                    ::formatted)
+            .collect(Collectors.joining());
+    String released =
+        RELEASED
+            .replace("plain(id INTEGER PRIMARY KEY)", "plain(id INTEGER PRIMARY KEY, e UNIQUE)")
+            .replace("plain VALUES(1)", "plain VALUES(1,'a')");
+    try (TestFile test = TestFile.plain(directory.resolve("t.db"), released + older)) {
+      Bookkeeping.create(test.connection, new Random(1));
+
+      assertThat(test.install(true).changed()).isFalse();
+      assertThat(test.logOf("REPLACE INTO plain VALUES(2,'a')"))
+          .containsExactly("plain:1", "plain:2");
     }
   }
 

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.hooks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.bookkeeping.PossibleDeletes;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.schema.SchemaReader;
 import java.io.IOException;
@@ -75,14 +76,19 @@ public final class TestFile implements AutoCloseable {
     return log();
   }
 
-  /** The change log as {@code table:key}, in order. */
+  /** The change log as {@code table:key}, in order, with its possible deletes settled. */
   List<String> log() throws SQLException {
+    execute("DROP TABLE IF EXISTS temp.possible");
+    execute(
+        "CREATE TEMP TABLE possible AS SELECT seq FROM __marmot_change_log WHERE tbl>"
+            + HookSql.POSSIBLE);
+    PossibleDeletes.settleAll(connection, new SchemaReader());
     return query(
         """
         SELECT ifnull((SELECT DISTINCT tbl_name FROM sqlite_schema
             WHERE name GLOB '__marmot_' || (abs(l.tbl) % (1 << 40)) || '_[iud]'), '?')
           || ':' || quote(k0) || CASE WHEN k1 IS NULL THEN '' ELSE ',' || quote(k1) END
-        FROM __marmot_change_log l ORDER BY seq
+        FROM __marmot_change_log l WHERE seq NOT IN (SELECT seq FROM temp.possible) OR tbl<>0 ORDER BY seq
         """);
   }
 

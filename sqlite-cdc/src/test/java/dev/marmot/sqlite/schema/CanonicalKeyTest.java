@@ -228,7 +228,6 @@ class CanonicalKeyTest {
         List.of(),
         List.of(),
         false,
-        false,
         List.of());
   }
 }

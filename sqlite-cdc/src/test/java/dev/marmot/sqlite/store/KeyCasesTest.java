@@ -156,8 +156,7 @@ final class KeyCasesTest {
       pair.write("INSERT INTO t VALUES(1,'x','old')");
       pair.a.run("INSERT OR IGNORE INTO t VALUES(2,'x','never')");
       pair.a.run("INSERT INTO t VALUES(2,'x','never') ON CONFLICT DO NOTHING");
-      assertThat(pair.a.query("SELECT count(*) FROM __marmot_note")).isNotEqualTo("0");
-      assertThat(pair.a.capture()).isEmpty();
+      assertThat(pair.a.capture().orElseThrow().rows()).isEmpty();
       pair.b.run("UPDATE t SET v='newer'");
       RowImage image = pair.b.capture().orElseThrow().rows().get(0);
       try (ApplyTransaction transaction = pair.a.store.begin()) {
@@ -165,7 +164,6 @@ final class KeyCasesTest {
       }
       pair.b.publish(pair.a);
       assertThat(pair.query("SELECT * FROM t")).isEqualTo("1|x|newer");
-      assertThat(pair.a.query("SELECT count(*) FROM __marmot_note")).isEqualTo("0");
     }
   }
 }

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.Reading;
+import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.sql.SQLException;
@@ -119,8 +120,10 @@ final class NamesTest extends WithReplicas {
     try (Pair pair = new Pair(directory, texts)) {
       everywhere(pair, "INSERT INTO %t(%k,%c,v,live) VALUES(1,'a','x',1),(2,'b','y',2)");
       everywhere(pair, "INSERT INTO %t(%k,%c,v,live) VALUES(3,'c','z',NULL)");
-      assertThat(pair.a.query("SELECT count(*) FROM __marmot_note"))
-          .as("probes note what collides, and nothing did")
+      assertThat(
+              pair.a.query(
+                  "SELECT count(*) FROM __marmot_change_log WHERE tbl>" + HookSql.POSSIBLE))
+          .as("probes log what collides, and nothing did")
           .isEqualTo("0");
       everywhere(pair, "UPDATE %t SET v=v||'!', live=7 WHERE %k=1");
       everywhere(pair, "UPDATE OR REPLACE %t SET %c='a' WHERE %k=3");

@@ -55,7 +55,7 @@ final class RowWriters {
     this.file = state.file();
     Map<Long, TableSchema> byNumber = new HashMap<>();
     schema.tables().values().forEach(table -> byNumber.put(table.id(), table));
-    try (ChangeLog log = ChangeLog.open(connection)) {
+    try (ChangeLog log = ChangeLog.open(connection, schema)) {
       log.tail(
           state.newestOwnSeq(),
           (seq, number, row) -> {

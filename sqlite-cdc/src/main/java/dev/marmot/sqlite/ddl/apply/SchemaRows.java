@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.ddl.apply;
 
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.schema.Sql;
@@ -107,8 +108,10 @@ final class SchemaRows {
    * @param moves new places by old ones, in the order in which they are free
    */
   void write(List<SchemaRow> rows, Map<Long, Long> moves) throws SQLException {
-    long version = Statements.number(connection, "PRAGMA main.schema_version");
-    Statements.execute(connection, "PRAGMA writable_schema=ON");
+    SchemaEdit.run(connection, 1, () -> update(rows, moves));
+  }
+
+  private void update(List<SchemaRow> rows, Map<Long, Long> moves) throws SQLException {
     try (Query update =
             new Query(
                 connection,
@@ -123,11 +126,6 @@ final class SchemaRows {
       for (Map.Entry<Long, Long> place : moves.entrySet()) {
         move.bind(1, place.getKey()).bind(2, place.getValue()).update();
       }
-    } finally {
-      // Other connections read the schema again when its version is another one.
-      Statements.execute(connection, "PRAGMA main.schema_version=" + (version + 1));
-      Statements.execute(connection, "PRAGMA writable_schema=RESET");
     }
-    Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema");
   }
 }

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.ddl.apply;
 import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.bookkeeping.PossibleDeletes;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -67,6 +68,7 @@ public final class SchemaTransaction implements AutoCloseable {
       release();
       return Optional.empty();
     }
+    PossibleDeletes.settleAll(file.connection, file.options.schemaReader());
     AppliedSchema applied = new SchemaFollower(file, known, tables).apply(target);
     file.gate.expect(applied.after());
     if ((!applied.visible() && !file.isCopy())

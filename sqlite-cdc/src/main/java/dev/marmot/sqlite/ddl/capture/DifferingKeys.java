@@ -75,14 +75,20 @@ final class DifferingKeys implements AutoCloseable {
   /**
    * Logs them as changes of the application.
    *
-   * @param captured keys that the log names behind this row are sent anyway
+   * @param captured keys that the log names behind this row are sent anyway, but for possible
+   *     deletes
    */
   void log(long captured) throws SQLException {
     Statements.execute(
         connection,
-        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s))"
+        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s))"
             .formatted(
-                captured, TABLE, HookSql.RESENT, columnsOf("d"), columnsOf("__marmot_change_log")));
+                captured,
+                TABLE,
+                HookSql.RESENT,
+                columnsOf("d"),
+                columnsOf("__marmot_change_log"),
+                HookSql.POSSIBLE));
     Statements.execute(
         connection,
         "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,tbl,%1$s FROM %2$s"

@@ -191,12 +191,10 @@ final class Recognition implements AutoCloseable {
 
   private boolean hasNewUniqueIndex(ColumnMatch match) {
     return match.after().schema().uniqueIndexes().stream()
+        .filter(index -> !index.isConstraint())
         .map(UniqueIndex::name)
         .anyMatch(
-            name ->
-                !name.startsWith("sqlite_autoindex_")
-                    && known.schema().objects().stream()
-                        .noneMatch(old -> old.is(Kind.INDEX, name)));
+            name -> known.schema().objects().stream().noneMatch(old -> old.is(Kind.INDEX, name)));
   }
 
   private boolean isLarge(TableSchema table) throws SQLException {

@@ -153,7 +153,6 @@ final class TableComparison implements AutoCloseable {
         List.of(),
         List.of(),
         false,
-        false,
         List.of());
   }
 

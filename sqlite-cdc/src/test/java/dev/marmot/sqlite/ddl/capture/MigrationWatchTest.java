@@ -159,6 +159,18 @@ class MigrationWatchTest {
   }
 
   @Test
+  void rowThatANoOpCollidedWith_isSentWhenAMigrationChangesIt() throws SQLException {
+    file.run(
+        "CREATE TABLE u(id INTEGER PRIMARY KEY, e UNIQUE, v)", "INSERT INTO u VALUES(1,'a',1)");
+    file.settle();
+    file.run(
+        "CREATE TABLE n(id INTEGER PRIMARY KEY, e UNIQUE, v)", "INSERT INTO n VALUES(1,'a',2)");
+    file.run(
+        "INSERT OR IGNORE INTO u VALUES(2,'a',0)", "DROP TABLE u", "ALTER TABLE n RENAME TO u");
+    assertThat(file.settle()).contains("u:1");
+  }
+
+  @Test
   void writesAfterARebuild_areLogged() throws SQLException {
     file.run(REBUILD);
     assertThat(file.settle()).containsExactly("alter t");

@@ -183,7 +183,7 @@ final class WatchedFile implements AutoCloseable {
             SELECT DISTINCT (SELECT tbl_name FROM sqlite_schema
                 WHERE name GLOB '__marmot_' || (abs(l.tbl) % (1 << 40)) || '_[iud]')
               || ':' || k0 || ifnull(',' || k1, '')
-            FROM __marmot_change_log l WHERE seq>?1 AND tbl<>0 ORDER BY 1
+            FROM __marmot_change_log l WHERE seq>?1 AND tbl<>0 AND tbl<1<<42 ORDER BY 1
             """)) {
       keys.bind(1, sent).forEach(row -> news.add(row.isNull(0) ? "?" : row.text(0)));
     }
