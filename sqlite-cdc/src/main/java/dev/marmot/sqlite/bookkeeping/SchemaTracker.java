@@ -27,6 +27,12 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
   private static final Logger log = LoggerFactory.getLogger(SchemaTracker.class);
   private static final int MOST_NAMED = 50;
 
+  /**
+   * As the known schema's cookie: the application's tables are older than Marmot's, and are
+   * captured as a migration. No file has this cookie.
+   */
+  public static final long NEVER_SEEN = -(1L << 40);
+
   private final Connection connection;
   private final Hooks hooks;
   private final BookkeepingMemory memory;
@@ -50,9 +56,12 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     this.hooks = hooks;
     this.maker = maker;
     this.cookie = new Query(connection, "PRAGMA main.schema_version");
-    Installed installed = install(connection, hooks, replicating, 0);
     this.identities =
         schemaReplicates ? Optional.of(new KnownIdentities(connection)) : Optional.empty();
+    Installed installed =
+        identities.isPresent() && identities.get().knows(NEVER_SEEN)
+            ? hooks.read(connection)
+            : install(connection, hooks, replicating, 0);
     this.tables = tables(installed);
     this.changeLog = ChangeLog.open(connection, installed.schema());
   }

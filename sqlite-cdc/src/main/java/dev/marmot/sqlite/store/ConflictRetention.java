@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,7 @@ public final class ConflictRetention {
   private static final int BATCH = 2_000;
   private static final int SEGMENTS = 16;
 
-  private final StatusSide status;
+  private final Supplier<StatusSide> status;
   private final StoreOptions options;
   private final ConflictArchive archive;
   private final LongSupplier maxBytes;
@@ -63,7 +64,7 @@ public final class ConflictRetention {
   }
 
   ConflictRetention(
-      StatusSide status, StoreOptions options, Path directory, LongSupplier maxBytes) {
+      Supplier<StatusSide> status, StoreOptions options, Path directory, LongSupplier maxBytes) {
     this.status = status;
     this.options = options;
     this.archive = new ConflictArchive(directory);
@@ -100,7 +101,7 @@ public final class ConflictRetention {
   private boolean removeBatch() throws IOException, SQLException {
     int limit = options.conflictRows().getAsInt();
     List<ConflictRow> rows =
-        status.read("read the conflict log", in -> ConflictEviction.next(in, limit, BATCH));
+        status.get().read("read the conflict log", in -> ConflictEviction.next(in, limit, BATCH));
     if (rows.isEmpty()) {
       return false;
     }
@@ -123,23 +124,25 @@ public final class ConflictRetention {
 
   /** False if the write lock is taken: waiting for it would block status requests. */
   private boolean tryWrite(StatusSide.Walk write) {
-    return status.read(
-        "trim the conflict log",
-        in -> {
-          try {
-            Statements.execute(in, "BEGIN IMMEDIATE");
-            write.over(in);
-            Statements.execute(in, "COMMIT");
-            return true;
-          } catch (SQLException e) {
-            if (SqliteError.isBusy(e)) {
-              return false;
-            }
-            throw e;
-          } finally {
-            Waiting.undo(in);
-          }
-        });
+    return status
+        .get()
+        .read(
+            "trim the conflict log",
+            in -> {
+              try {
+                Statements.execute(in, "BEGIN IMMEDIATE");
+                write.over(in);
+                Statements.execute(in, "COMMIT");
+                return true;
+              } catch (SQLException e) {
+                if (SqliteError.isBusy(e)) {
+                  return false;
+                }
+                throw e;
+              } finally {
+                Waiting.undo(in);
+              }
+            });
   }
 
   private void rotate() throws IOException, SQLException {
@@ -189,8 +192,8 @@ public final class ConflictRetention {
 
   /** Those of a peer's entries that this node has not archived, evicted or discarded. */
   synchronized List<ConflictHead> notRemoved(List<ConflictHead> heads) {
-    long noise = status.read("read the conflict log", Mark.EVICTED::read);
-    long all = status.read("read the conflict log", Mark.DISCARDED::read);
+    long noise = status.get().read("read the conflict log", Mark.EVICTED::read);
+    long all = status.get().read("read the conflict log", Mark.DISCARDED::read);
     List<ConflictHead> wanted =
         heads.stream()
             .filter(head -> head.position() > all)

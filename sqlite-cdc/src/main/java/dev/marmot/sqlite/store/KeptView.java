@@ -10,7 +10,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
-import dev.marmot.sqlite.capture.CaptureSide;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.kept.ConflictLog;
@@ -21,22 +20,31 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /** What is kept beside the tables, for operators and for other nodes. Thread-safe. */
 public final class KeptView {
-  private final StatusSide status;
-  private final CaptureSide capture;
-  private final KeptRows written;
+  private final CurrentFile file;
   private final StoreOptions options;
+  private volatile OptionalLong writersFrom = OptionalLong.empty();
   private volatile Optional<ConflictRetention> retention = Optional.empty();
 
-  KeptView(StoreSides sides, StoreOptions options) {
-    this.status = sides.status();
-    this.capture = sides.capture();
-    this.written = sides.write().kept();
+  KeptView(CurrentFile file, StoreOptions options) {
+    this.file = file;
     this.options = options;
+    file.whenMoving(this::configure);
+  }
+
+  private void configure(StoreSides sides) {
+    ConflictLog conflicts = sides.write().kept().conflicts();
+    retention.ifPresent(archive -> conflicts.leaveExcess());
+    writersFrom.ifPresent(conflicts::keepWritersFrom);
+  }
+
+  private StatusSide status() {
+    return file.sides().status();
   }
 
   /**
@@ -45,9 +53,9 @@ public final class KeptView {
    * @return what keeps the log within its limits from now on; the caller runs it
    */
   public ConflictRetention archiveConflicts(Path directory, LongSupplier maxBytes) {
-    ConflictRetention created = new ConflictRetention(status, options, directory, maxBytes);
+    ConflictRetention created = new ConflictRetention(this::status, options, directory, maxBytes);
     retention = Optional.of(created);
-    written.conflicts().leaveExcess();
+    configure(file.sides());
     return created;
   }
 
@@ -56,13 +64,14 @@ public final class KeptView {
    * base causes no false conflicts. Call before the first apply transaction, and then regularly.
    */
   public void keepWritersAfter(long base) {
-    long cut = status.read("read the writers", in -> WriterRetention.cut(in, base));
-    written.conflicts().keepWritersFrom(cut);
+    writersFrom =
+        OptionalLong.of(status().read("read the writers", in -> WriterRetention.cut(in, base)));
+    configure(file.sides());
   }
 
   /** The position after which the stored writers fit so many bytes; reads all of them. */
   public long writersFitAfter(long maxBytes) {
-    return status.read("read the writers", in -> WriterRetention.fitsAfter(in, maxBytes));
+    return status().read("read the writers", in -> WriterRetention.fitsAfter(in, maxBytes));
   }
 
   /** The size of the conflict archive; cheap. */
@@ -82,12 +91,12 @@ public final class KeptView {
 
   /** How much there is; cheap. */
   public KeptCounts counts() {
-    return status.read("count conflicts and rejected rows", KeptRows::count);
+    return status().read("count conflicts and rejected rows", KeptRows::count);
   }
 
   /** How many entries of the conflict log have each reason. */
   public Map<String, Long> conflictReasons() {
-    return status.read("count conflicts", ConflictLog::reasons);
+    return status().read("count conflicts", ConflictLog::reasons);
   }
 
   /**
@@ -95,13 +104,13 @@ public final class KeptView {
    * caller is quick and asks nothing else of the store meanwhile.
    */
   public void conflicts(long after, Predicate<LoggedConflict> goOn) {
-    status.walk("read the conflict log", c -> ConflictLog.forEach(c, after, goOn));
+    status().walk("read the conflict log", c -> ConflictLog.forEach(c, after, goOn));
   }
 
   /** The row that is in the place of one that lost; empty when none is. */
   public Optional<RowImage> present(RowImage losing) {
-    return status.withSchema(
-        "read the row", (in, schema) -> LosingRows.present(in, schema, losing));
+    return status()
+        .withSchema("read the row", (in, schema) -> LosingRows.present(in, schema, losing));
   }
 
   /**
@@ -128,16 +137,17 @@ public final class KeptView {
     losing.ifPresent(
         row -> {
           var unused =
-              status.withSchema(
-                  "write the row",
-                  (in, schema) ->
-                      Waiting.immediately(
-                          in,
-                          "write the row",
-                          () -> {
-                            LosingRows.putBack(in, schema, row);
-                            return true;
-                          }));
+              status()
+                  .withSchema(
+                      "write the row",
+                      (in, schema) ->
+                          Waiting.immediately(
+                              in,
+                              "write the row",
+                              () -> {
+                                LosingRows.putBack(in, schema, row);
+                                return true;
+                              }));
         });
     return losing;
   }
@@ -146,13 +156,13 @@ public final class KeptView {
    * What tells entries of the conflict log with a larger id apart, at most so many, oldest first.
    */
   public List<ConflictHead> conflictHeads(long after, int limit) {
-    return status.read("read the conflict log", c -> ConflictLog.heads(c, after, limit));
+    return status().read("read the conflict log", c -> ConflictLog.heads(c, after, limit));
   }
 
   /** Those of another node's conflict log that this one neither has nor has removed. */
   public List<ConflictHead> lackingConflicts(List<ConflictHead> theirs) {
     List<ConflictHead> lacking =
-        status.read("read the conflict log", c -> ConflictKeys.lacking(c, theirs));
+        status().read("read the conflict log", c -> ConflictKeys.lacking(c, theirs));
     return retention.map(archive -> archive.notRemoved(lacking)).orElse(lacking);
   }
 
@@ -170,11 +180,11 @@ public final class KeptView {
 
   /** Held rows with a larger id, oldest first; as {@link #conflicts}. */
   public void held(long after, Predicate<HeldRow> goOn) {
-    status.walk("read the rejected rows", c -> HeldRows.forEach(c, after, goOn));
+    status().walk("read the rejected rows", c -> HeldRows.forEach(c, after, goOn));
   }
 
   /** The rows of this file that are too large to be sent, largest first, at most some hundreds. */
   public List<HeldBackRow> notSent() {
-    return capture.heldBack() == 0 ? List.of() : status.heldBack();
+    return file.sides().capture().heldBack() == 0 ? List.of() : status().heldBack();
   }
 }

@@ -39,17 +39,17 @@ public final class SchemaView implements SchemaPreview {
   /** Migration tools are done sooner, unless they rebuild large tables. */
   private static final Duration LONG = Duration.ofSeconds(15);
 
-  private final StoreSides sides;
+  private final CurrentFile current;
 
   private final Supplier<SqliteTransaction> transactions;
 
-  SchemaView(StoreSides sides, Supplier<SqliteTransaction> transactions) {
+  SchemaView(CurrentFile current, Supplier<SqliteTransaction> transactions) {
     this.transactions = transactions;
-    this.sides = sides;
+    this.current = current;
   }
 
   private Optional<MigrationWatch> watch() {
-    return sides.schema().map(SchemaReplication::capture);
+    return current.sides().schema().map(SchemaReplication::capture);
   }
 
   /** Hash of what the file declares; 0 where schema changes do not replicate. */
@@ -59,7 +59,8 @@ public final class SchemaView implements SchemaPreview {
 
   /** Each table that is not excluded, with the reason if it is not replicated. */
   public SortedMap<String, Optional<String>> tables() {
-    DatabaseSchema schema = sides.status().withSchema("list the tables", (in, read) -> read);
+    DatabaseSchema schema =
+        current.sides().status().withSchema("list the tables", (in, read) -> read);
     SortedMap<String, Optional<String>> tables = new TreeMap<>();
     schema.tables().keySet().forEach(name -> tables.put(name, Optional.empty()));
     schema.refused().forEach(table -> tables.put(table.table(), Optional.of(table.reason())));
@@ -68,7 +69,8 @@ public final class SchemaView implements SchemaPreview {
 
   /** The newest ordered changes, oldest of them first. */
   public List<Made> history(int newest) {
-    return sides
+    return current
+        .sides()
         .status()
         .read("read which schema changes were made", c -> SchemaHistory.newest(c, newest));
   }
@@ -85,14 +87,15 @@ public final class SchemaView implements SchemaPreview {
 
   /** Texts that gave way to others, from this position on. */
   public List<LoggedConflict> conflicts(long position) {
-    return sides
+    return current
+        .sides()
         .status()
         .read("read the conflict log", c -> ConflictLog.of(c, LostText.TABLE, position));
   }
 
   /** Objects that cannot be created here. */
   public List<Missing> missing() {
-    return sides.status().read("read what cannot be created", MissingObjects::list);
+    return current.sides().status().read("read what cannot be created", MissingObjects::list);
   }
 
   /** Tables in which a migration may have changed rows that other nodes do not know of yet. */
@@ -100,7 +103,8 @@ public final class SchemaView implements SchemaPreview {
     return watch()
         .map(
             file ->
-                sides
+                current
+                    .sides()
                     .status()
                     .read(
                         "read which tables are to be compared",
@@ -110,26 +114,31 @@ public final class SchemaView implements SchemaPreview {
 
   /** Sends what this file has under these keys as the rest of a migration; returns how many. */
   public int resend(List<RowImage> keys) {
-    return sides.status().resend(keys, false);
+    return current.sides().status().resend(keys, false);
   }
 
   /** No other node differs from this one in the table. */
   public void compared(UncertainTable table) {
-    if (ApplicationTransactions.of(sides.write().connection()).turn(true).await(() -> false)) {
-      sides.status().walk("note a comparison", table::forget);
+    if (ApplicationTransactions.of(current.sides().write().connection())
+        .turn(true)
+        .await(() -> false)) {
+      current.sides().status().walk("note a comparison", table::forget);
     }
   }
 
   /** Tries again to create them. Belongs to the applier thread. */
   public void complete(long position) {
     if (!missing().isEmpty()) {
-      sides
+      current
+          .sides()
           .watch()
           .run(
               "create what is missing in the schema",
               () -> {
                 try (SqliteMigration migration =
-                    sides.prepare(SchemaTarget.recorded(position, position), transactions)) {
+                    current
+                        .sides()
+                        .prepare(SchemaTarget.recorded(position, position), transactions)) {
                   migration.run();
                 }
               });
@@ -139,7 +148,7 @@ public final class SchemaView implements SchemaPreview {
   /** Checks once, without waiting, whether the file's schema is the known one. */
   public boolean settled() {
     return watch().isEmpty()
-        || sides.watch().use("capture a schema change", watch().get()::settled);
+        || current.sides().watch().use("capture a schema change", watch().get()::settled);
   }
 
   /** For how long the application has been changing the schema, so that nothing replicates here. */
@@ -149,7 +158,7 @@ public final class SchemaView implements SchemaPreview {
 
   /** How far a long schema change of another node is here; empty when there is none. */
   public String converting() {
-    return sides.schema().map(both -> both.apply().progress()).orElse("");
+    return current.sides().schema().map(both -> both.apply().progress()).orElse("");
   }
 
   /** Why this node does not replicate: a migration takes long. */
@@ -198,7 +207,8 @@ public final class SchemaView implements SchemaPreview {
     if (here.isEmpty() || !(snapshot instanceof SqliteSnapshot file)) {
       return false;
     }
-    return sides
+    return current
+        .sides()
         .watch()
         .use(
             "read the schema of a snapshot",
@@ -229,8 +239,9 @@ public final class SchemaView implements SchemaPreview {
   }
 
   private Duration locks(KnownFile known, OrderedSchema change) {
-    Duration longest = sides.schema().orElseThrow().apply().longestLock();
-    return sides
+    Duration longest = current.sides().schema().orElseThrow().apply().longestLock();
+    return current
+        .sides()
         .status()
         .read(
             "estimate how long a schema change takes",

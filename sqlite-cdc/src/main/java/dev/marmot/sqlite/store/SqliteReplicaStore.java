@@ -23,21 +23,17 @@ import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CommitWatch;
 import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
-import dev.marmot.sqlite.snapshot.Staging;
 import dev.marmot.sqlite.table.Declarations;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,29 +52,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SqliteReplicaStore implements ReplicaStore {
 
-  // How long SQLite itself waits for a lock before the store looks whether it may go on waiting.
-  private static final Duration LOCK_WAIT = Duration.ofMillis(250);
-
   private final StoreOptions options;
-  private final Staging staging;
   private final Path database;
-  private final Path wal;
-  private final StoreSides sides;
-  private final WalSync walSync;
-
+  private final CurrentFile file;
   private final KeptView kept;
   private @Nullable CommitWatch watch;
 
-  private SqliteReplicaStore(StoreOptions options, Path database, Staging staging, StoreSides sides)
-      throws SQLException {
+  private SqliteReplicaStore(StoreOptions options, Path database, CurrentFile file) {
     this.options = options;
     this.database = database;
-    this.staging = staging;
-    this.wal = database.resolveSibling(database.getFileName() + "-wal");
-    this.sides = sides;
-    this.walSync = new WalSync(wal);
-
-    this.kept = new KeptView(sides, options);
+    this.file = file;
+    this.kept = new KeptView(file, options);
   }
 
   /**
@@ -95,14 +79,22 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * @param first what has to see the file as it is when the hooks are installed for the first time
    */
   public static SqliteReplicaStore open(Path database, StoreOptions options, Hooks.Moment first) {
+    return open(new Placeholder(database, database), database, options, first);
+  }
+
+  /**
+   * The same, but a database without tables stays untouched until it gets some.
+   *
+   * @param holder what {@link Placeholder#prepare} returned
+   */
+  public static SqliteReplicaStore open(
+      Placeholder placeholder, Path holder, StoreOptions options, Hooks.Moment first) {
+    Path database = placeholder.database();
     try {
-      DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
-      file.check();
-      Path real = database.toRealPath();
-      Staging staging = new Staging(real, options);
-      staging.clean();
-      StoreSides sides = StoreSides.open(file, options, first);
-      return new SqliteReplicaStore(options, real, staging, sides);
+      OpenFile open = OpenFile.open(holder, options, first);
+      CurrentFile file =
+          new CurrentFile(open, holder.equals(database) ? null : placeholder, options);
+      return new SqliteReplicaStore(options, database.toRealPath(), file);
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("open " + database, e);
     } catch (IOException e) {
@@ -110,48 +102,60 @@ public final class SqliteReplicaStore implements ReplicaStore {
     }
   }
 
+  private StoreSides sides() {
+    return file.sides();
+  }
+
   /** Why the file is not the one any more that was opened; empty when it is. */
   public Optional<FileInDoubtException> doubt() {
-    return sides.watch().doubt();
+    return sides().watch().doubt();
   }
 
   @Override
   public ReplicaState state() {
-    return sides.memory().state();
+    return sides().memory().state();
   }
 
   @Override
   public List<WriterEntry> writers() {
-    return sides.status().read("read the writers", Bookkeeping::writers);
+    return sides().status().read("read the writers", Bookkeeping::writers);
   }
 
   @Override
   public SqliteTransaction begin() {
-    return begin(SqliteTransaction::begin);
+    file.follow();
+    return beginHere();
   }
 
   @Override
   public ApplyTransaction beginEchoes() {
+    file.follow();
     return begin(SqliteTransaction::beginEchoes);
+  }
+
+  private SqliteTransaction beginHere() {
+    return begin(SqliteTransaction::begin);
   }
 
   private SqliteTransaction begin(Consumer<SqliteTransaction> begin) {
     while (true) {
-      ReplicaState before = state();
+      StoreSides sides = sides();
+      ReplicaState before = sides.memory().state();
       SqliteTransaction transaction =
           new SqliteTransaction(sides.write(), before, sides::committed);
       sides.watch().run("begin the apply transaction", () -> begin.accept(transaction));
-      if (before.equals(state()) && sides.write().knowsSchema()) {
+      if (sides.equals(sides()) && before.equals(state()) && sides.write().knowsSchema()) {
         return transaction;
       }
       transaction.close(); // the application changes the schema, or had dropped our tables
-      sides.awaitSchema();
+      sides().awaitSchema();
     }
   }
 
   @Override
   public PreparedMigration prepare(Migration migration) {
-    return sides.prepare(SchemaTarget.of(migration), this::begin);
+    file.move();
+    return sides().prepare(SchemaTarget.of(migration), this::begin);
   }
 
   @Override
@@ -165,9 +169,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   private StagedReplica stage(boolean withLargeRows) {
-    sides.awaitSchema();
-    LongSupplier seqFloor = () -> Math.max(sides.capture().seqFloor(), state().newestOwnSeq());
-    return sides.watch().use("copy the file", () -> staging.stage(seqFloor, withLargeRows));
+    sides().awaitSchema();
+    LongSupplier seqFloor = () -> Math.max(sides().capture().seqFloor(), state().newestOwnSeq());
+    return sides()
+        .watch()
+        .use("copy the file", () -> file.get().staging().stage(seqFloor, withLargeRows));
   }
 
   @Override
@@ -178,11 +184,19 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing) {
     SqliteSnapshot from = SqliteSnapshot.of(snapshot);
-    return sides
-        .watch()
-        .use(
-            "install the snapshot",
-            () -> sides.install(from, staging, options, this::begin, removing));
+    if (!Placeholder.isBlank(from)) {
+      file.move();
+    }
+    return file.unmoved(
+        () ->
+            sides()
+                .watch()
+                .use(
+                    "install the snapshot",
+                    () ->
+                        sides()
+                            .install(
+                                from, file.get().staging(), options, this::beginHere, removing)));
   }
 
   /**
@@ -193,48 +207,51 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * @return how many rows of each table differ
    */
   public Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
-    sides.awaitSchema();
-    Restoration rows = new Restoration(sides.write(), options.excluded(), sides::committed);
-    return sides.watch().use("restore", () -> rows.run(copy, state(), dry));
+    file.move();
+    sides().awaitSchema();
+    Restoration rows = new Restoration(sides().write(), options.excluded(), sides()::committed);
+    return sides().watch().use("restore", () -> rows.run(copy, state(), dry));
   }
 
   @Override
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) {
-    return sides.watch().use("capture changes", () -> sides.capture(afterSeq, limits));
+    return sides().watch().use("capture changes", () -> sides().capture(afterSeq, limits));
   }
 
   @Override
   public long newestSeq() {
-    return sides.watch().use("read the change log", sides::newestSeq);
+    return sides().watch().use("read the change log", sides()::newestSeq);
   }
 
   @Override
   public void captureSchemaChange() {
-    sides.watch().run("capture a schema change", sides::captureSchemaChange);
+    file.follow();
+    sides().watch().run("capture a schema change", sides()::captureSchemaChange);
   }
 
   @Override
   public int mark(long seq) {
-    return sides.status().read("read the change log", on -> ChangeLog.mark(on, seq));
+    return sides().status().read("read the change log", on -> ChangeLog.mark(on, seq));
   }
 
   @Override
   public long pendingChanges(long applied) {
-    return sides.status().pendingChanges(applied);
+    return sides().status().pendingChanges(applied);
   }
 
   @Override
   public Outlook outlook() {
-    return sides.write().outlook();
+    return new CurrentOutlook(file);
   }
 
   @Override
   public void sync() {
-    sides.watch().run("sync the write-ahead log", walSync::sync);
+    sides().watch().run("sync the write-ahead log", file.get().walSync()::sync);
   }
 
   @Override
   public void onCommit(Runnable wake) {
+    Path wal = OpenFile.wal(database);
     if (watch != null) {
       throw new IllegalStateException("cannot watch " + wal + " twice: combine the listeners");
     }
@@ -244,7 +261,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
             wal,
             options.poll(),
             options.name() + "-commit-watch",
-            sides.watch().lookBefore(wake));
+            whole -> sides().watch().lookBefore(wake).look(whole));
   }
 
   /** Keeps the number of this start in the file, durably: one that is set back has another. */
@@ -260,18 +277,17 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   /** A value that was kept in the file under this key, for checks of identity. */
   public Optional<String> meta(String key) {
-    return sides.status().meta(key);
+    return sides().status().meta(key);
   }
 
   /** Keeps a value in the file. */
   public void meta(String key, String value) {
-    sides.status().meta(key, value);
-    sides.memory().meta(key, value);
+    file.meta(key, value);
   }
 
   /** What identifies the file and its state, for the checks at start. */
   public StoreFacts facts() {
-    return sides.status().facts(state());
+    return sides().status().facts(state());
   }
 
   /** Notes, until a snapshot is installed, that the rows are not those of the position. */
@@ -284,17 +300,19 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * the applier thread between two transactions, it stands exactly at {@link #state}'s position.
    */
   public Reading openRead() {
-    return sides.watch().use("read the file", () -> Reading.open(database, options.excluded()));
+    return sides()
+        .watch()
+        .use("read the file", () -> Reading.open(file.get().path(), options.excluded()));
   }
 
   /** Sends this node's rows under these keys to all nodes, as a write would; returns how many. */
   public int resend(List<RowImage> rows) {
-    return sides.status().resend(rows, true);
+    return sides().status().resend(rows, true);
   }
 
   /** Content hash of each replicated table, all at one moment, to compare files. */
   public Map<String, String> digests() {
-    return sides.status().digests();
+    return sides().status().digests();
   }
 
   /** Conflict log, held rows, rows that are not sent. */
@@ -304,27 +322,27 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public int heldBackRows() {
-    return sides.capture().heldBack();
+    return sides().capture().heldBack();
   }
 
   @Override
   public Set<Long> heldBackKeys() {
-    return heldBackRows() == 0 ? Set.of() : sides.status().heldBackKeys();
+    return heldBackRows() == 0 ? Set.of() : sides().status().heldBackKeys();
   }
 
   @Override
   public void withdraw(Set<Long> keyHashes) {
-    sides.status().withdraw(keyHashes);
+    sides().status().withdraw(keyHashes);
   }
 
   /** What a ready node should tell besides: the application dropped Marmot's tables. */
   public Optional<String> dropped() {
-    return sides.memory().dropped().map(Warnings::dropped);
+    return sides().memory().dropped().map(Warnings::dropped);
   }
 
   /** What is known of the schema and its changes. */
   public SchemaView schema() {
-    return new SchemaView(sides, this::begin);
+    return new SchemaView(file, this::begin);
   }
 
   /** With which it was opened. */
@@ -334,19 +352,19 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   /** How the replicated tables are declared now. */
   public Declarations declarations() {
-    return sides.status().declarations();
+    return sides().status().declarations();
   }
 
   /** How the file writes text: what the bytes of {@link dev.marmot.sqlite.SqliteValue.Text} are. */
   public Charset charset() {
-    return sides.status().charset();
+    return sides().status().charset();
   }
 
   @Override
   public void reserveKeys(Runnable writing) {
-    if (sides.write().keys().areDue()) {
+    if (sides().write().keys().areDue()) {
       writing.run();
-      if (!sides.write().keys().areDeferred()) {
+      if (!sides().write().keys().areDeferred()) {
         try (ApplyTransaction transaction = begin()) {
           transaction.commit();
         }
@@ -356,13 +374,13 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void widenKeys() {
-    sides.write().keys().widen();
+    sides().write().keys().widen();
   }
 
   @Override
   public OptionalLong heldSchema() {
     try {
-      return sides.write().heldSchema();
+      return sides().write().heldSchema();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("read the schema's version", e);
     }
@@ -370,12 +388,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   /** Bounds the file's size as seen by the applier, as a full disk would. For tests. */
   void maxPages(int pages) throws SQLException {
-    sides.write().maxPages(pages);
+    sides().write().maxPages(pages);
   }
 
   @Override
   public List<String> warnings() {
-    return sides.warnings(dropped(), kept.notSent(), options.maxRowBytes());
+    return sides().warnings(dropped(), kept.notSent(), options.maxRowBytes());
   }
 
   @Override
@@ -384,7 +402,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
       watch.close();
     }
     try {
-      sides.close();
+      file.close();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("close the file", e);
     }

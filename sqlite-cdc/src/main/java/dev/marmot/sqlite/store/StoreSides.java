@@ -204,6 +204,14 @@ record StoreSides(
     }
   }
 
+  /**
+   * Ends what watches the file, which is about to be deleted. Calls that are under way complete.
+   */
+  void retire() {
+    watch.retire();
+    schema.ifPresent(both -> both.capture().retire());
+  }
+
   /** What the operator should know. */
   List<String> warnings(Optional<String> dropped, List<HeldBackRow> notSent, long maxRowBytes) {
     List<String> warnings = new ArrayList<>(dropped.stream().toList());

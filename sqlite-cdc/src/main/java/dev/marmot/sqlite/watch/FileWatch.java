@@ -78,6 +78,7 @@ public final class FileWatch implements AutoCloseable {
   private boolean separated;
 
   private volatile @Nullable FileInDoubtException doubt;
+  private volatile boolean retired;
 
   private FileWatch(Path database, Path wal, BookkeepingMemory known, Connection connection)
       throws IOException, SQLException {
@@ -164,7 +165,7 @@ public final class FileWatch implements AutoCloseable {
       throw before.get();
     }
     Optional<String> found = found();
-    if (found.isPresent()) {
+    if (found.isPresent() && !retired) {
       FileInDoubtException first = doubt(new FileInDoubtException(database + " " + found.get()));
       separate();
       throw first;
@@ -254,6 +255,11 @@ public final class FileWatch implements AutoCloseable {
   public synchronized boolean isSound() {
     check();
     return judged || System.nanoTime() - writtenNanos > UNWRITTEN.toNanos();
+  }
+
+  /** Marmot itself is about to delete the file, which is no reason for doubt. */
+  public void retire() {
+    retired = true;
   }
 
   /** Why the file is in doubt; empty when it is not. */

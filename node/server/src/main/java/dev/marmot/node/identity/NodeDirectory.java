@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.store.Placeholder;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -247,5 +248,10 @@ public final class NodeDirectory implements AutoCloseable {
   /** Whether a node has started in a directory, which need not be there. */
   public static boolean hasIdentity(Path path) {
     return Files.exists(path.resolve("identity"));
+  }
+
+  /** Where Marmot's tables are while the database has none of the application's. */
+  public static Placeholder placeholder(Path directory, Path database) {
+    return new Placeholder(database, directory.resolve("placeholder.db"));
   }
 }

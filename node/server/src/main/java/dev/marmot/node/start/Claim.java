@@ -75,7 +75,8 @@ public final class Claim implements AutoCloseable {
     List<Path> created = missing(path);
     try {
       boolean newDirectory = created.contains(path) || isEmpty(path);
-      boolean cleanFile = there && !Adoption.isReplicated(database);
+      boolean cleanFile =
+          there && !Adoption.isReplicated(NodeDirectory.placeholder(path, database).holder());
       return new Claim(database, lock, NodeDirectory.open(path), created, newDirectory, cleanFile);
     } catch (IOException | RuntimeException e) {
       created.forEach(Claim::deleteEmpty);

@@ -51,7 +51,8 @@ public final class ForcedRecovery implements AutoCloseable {
       if (KeptDefaults.isFormatOne(path)) { // also after an interrupted migration
         throw new IOException("cannot recover from " + path + ": " + StoppedReplica.FORMAT_ONE);
       }
-      Optional<StoppedReplica> found = StoppedReplica.read(database);
+      Optional<StoppedReplica> found =
+          StoppedReplica.read(NodeDirectory.placeholder(path, database).holder());
       this.directory = part(readOnly ? NodeDirectory.readOnly(path) : NodeDirectory.open(path));
       this.identity = before(directory);
       Path raft = directory.raftLogs();
@@ -192,7 +193,8 @@ public final class ForcedRecovery implements AutoCloseable {
     checkAlone(findings);
     StoreOptions options =
         StoreOptions.defaults("n" + identity.getNodeId()).withStaging(directory.snapshots());
-    SqliteReplicaStore store = part(SqliteReplicaStore.open(database, options));
+    Path holder = NodeDirectory.placeholder(directory.path(), database).holder();
+    SqliteReplicaStore store = part(SqliteReplicaStore.open(holder, options));
     String cluster = directory.recovering().orElseGet(() -> UUID.randomUUID().toString());
     directory.recovering(Optional.of(cluster));
     logs.found(cluster, self, findings.kept());

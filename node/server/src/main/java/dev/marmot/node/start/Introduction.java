@@ -14,6 +14,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.peer.PeerClient;
+import dev.marmot.sqlite.store.Placeholder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -165,13 +166,14 @@ public final class Introduction {
    * @param directory where the snapshot is kept while it comes
    * @param progress told how far it is
    */
-  public void bring(List<Address> members, Path directory, Path database, Consumer<String> progress)
+  public void bring(
+      List<Address> members, Path directory, Placeholder target, Consumer<String> progress)
       throws IOException {
     IOException last = new IOException("no other node is known");
     boolean allHoldBack = !members.isEmpty();
     for (Address member : members) {
       try {
-        bring(member, false, directory, database, progress);
+        bring(member, false, directory, target, progress);
         return;
       } catch (IOException e) {
         last = new IOException(member + ": " + e.getMessage(), e);
@@ -179,26 +181,30 @@ public final class Introduction {
       }
     }
     if (allHoldBack) {
-      bring(members.get(0), true, directory, database, progress);
+      bring(members.get(0), true, directory, target, progress);
       return;
     }
     throw new IOException(
         "cannot download the database %s from another node: %s; start when one is up"
-            .formatted(database, last.getMessage()),
+            .formatted(target.database(), last.getMessage()),
         last);
   }
 
   private void bring(
-      Address member, boolean lastResort, Path directory, Path database, Consumer<String> progress)
+      Address member,
+      boolean lastResort,
+      Path directory,
+      Placeholder target,
+      Consumer<String> progress)
       throws IOException {
     try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
       String from = "downloading the database from " + member + ": ";
       progress.accept(from + "waiting for the snapshot");
-      new SnapshotFetch(client::call, directory, SnapshotFetch.Start.EMPTY)
-          .telling(done -> progress.accept(from + done))
-          .asLastResort(lastResort)
-          .fetch(-1, DONOR)
-          .place(database);
+      target.place(
+          new SnapshotFetch(client::call, directory, SnapshotFetch.Start.EMPTY)
+              .telling(done -> progress.accept(from + done))
+              .asLastResort(lastResort)
+              .fetch(-1, DONOR));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);

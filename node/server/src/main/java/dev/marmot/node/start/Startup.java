@@ -21,14 +21,10 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
-import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,7 +42,7 @@ public final class Startup {
 
   private final NodeConfig config;
   private final NodeDirectory directory;
-  private final StoreOptions options;
+
   private final Consumer<String> progress;
 
   /**
@@ -56,7 +52,6 @@ public final class Startup {
     this.config = config;
     this.directory = directory;
     this.progress = progress;
-    this.options = FileOptions.of(config, directory);
   }
 
   /**
@@ -78,17 +73,12 @@ public final class Startup {
 
   /** Opens the file; throws, with a message for the operator, when something does not fit. */
   public Prepared prepare() throws IOException {
-    InitialContent reading =
-        new InitialContent(
-            config.database(),
-            config.replication().excluded(),
-            table -> progress.accept("reading the file for the first comparison: " + table));
-    try (reading) {
-      return prepare(reading);
+    try (StartFile file = new StartFile(config, directory, progress)) {
+      return prepare(file);
     }
   }
 
-  private Prepared prepare(InitialContent reading) throws IOException {
+  private Prepared prepare(StartFile file) throws IOException {
     Optional<NodeIdentity> stored = directory.identity();
     Optional<DescribeReply> cluster = cluster(stored);
     NodeIdentity given = wanted(stored, cluster);
@@ -96,14 +86,8 @@ public final class Startup {
     List<Member> members = members(cluster, Identities.recovered(wanted));
     boolean newcomer = stored.isEmpty() && cluster.isPresent();
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
-    if (fileLost
-        && !(newcomer
-            && new FromStore(config, progress).bring(others(members), directory.snapshots()))) {
-      log.atWarn()
-          .addKeyValue("database", config.database())
-          .log("no database file: downloading a snapshot");
-      new Introduction(config)
-          .bring(others(members), directory.snapshots(), config.database(), progress);
+    if (fileLost) {
+      file.download(newcomer, others(members));
     }
     if (newcomer) {
       // Of a former life under this id only the cluster knows.
@@ -112,7 +96,7 @@ public final class Startup {
     EpochCounter epochs = directory.epochCounter();
     Optional<ResetNote> reset = directory.reset().filter(note -> note.copy().isEmpty());
     boolean adopts = config.raft().adopt() || reset.isPresent();
-    SqliteReplicaStore store = open(newcomer, adopts && !fileLost, reset, reading);
+    SqliteReplicaStore store = file.open(newcomer, adopts && !fileLost, reset);
     try {
       boolean trusted = fileLost || newcomer || adopts;
       identify(store, wanted, trusted, stored);
@@ -127,7 +111,7 @@ public final class Startup {
           wanted.toBuilder().setFile(store.state().file()).setStart(start.number()).build();
       boolean alone = members.size() == 1;
       FirstContent noted =
-          content(store, alone || fileLost || cluster.isPresent() || inDoubt, reading);
+          content(store, alone || fileLost || cluster.isPresent() || inDoubt, file.content());
       // Who comes late has the schema with which the cluster began, and gets what followed.
       FirstContent content =
           noted.getAgreed()
@@ -227,36 +211,6 @@ public final class Startup {
         .filter(member -> !member.id().equals(config.self()))
         .map(member -> new Address(member.host(), member.port()))
         .toList();
-  }
-
-  /** Opens the file, which a newcomer may have copied from somewhere. */
-  private SqliteReplicaStore open(
-      boolean newcomer, boolean adopts, Optional<ResetNote> reset, InitialContent reading)
-      throws IOException {
-    progress.accept("opening the file");
-    boolean known = Adoption.isReplicated(config.database());
-    SqliteReplicaStore store =
-        newcomer
-            ? SqliteReplicaStore.open(config.database(), options)
-            : SqliteReplicaStore.open(config.database(), options, reading::begin);
-    String self = Integer.toString(config.self().value());
-    boolean foreign = store.meta("node").filter(node -> !node.equals(self)).isPresent();
-    if (adopts || (newcomer && (foreign || !known))) {
-      store.close();
-      Path kept = Adoption.keepAside(config.database(), Instant.now());
-      log.atWarn().addKeyValue("copy", kept).log("replacing the file's rows with the cluster's");
-      boolean renewed = Adoption.adopt(config.database());
-      store = SqliteReplicaStore.open(config.database(), options);
-      if (!renewed) {
-        store.requireInstall();
-      }
-      if (reset.isPresent()) {
-        directory.reset(reset.get().begun(kept));
-      }
-    } else if (reset.isPresent()) {
-      directory.reset(Optional.empty()); // the file is gone, so that only the cluster has rows
-    }
-    return store;
   }
 
   /**

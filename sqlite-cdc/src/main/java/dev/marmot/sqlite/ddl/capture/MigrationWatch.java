@@ -87,7 +87,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     Statements.trustRows(connection);
 
     Optional<KnownFile> before = SchemaMemory.load(connection);
-    this.known = before.isPresent() ? before.get() : first(connection, options);
+    this.known = before.isPresent() ? before.get() : Recognition.saveFirst(connection, options);
 
     this.pin = Pin.open(file); // last: nothing fails with it open
     this.keeper = new PinKeeper(options.name(), pin, () -> known.header(), sound);
@@ -372,6 +372,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
   }
 
+  /** Stops advancing the read snapshot. */
+  public void retire() {
+    keeper.close();
+  }
+
   @Override
   public void close() throws SQLException {
     lock.lock();
@@ -381,17 +386,5 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     } finally {
       lock.unlock();
     }
-  }
-
-  /** Takes the schema that a file has for its first one. */
-  private static KnownFile first(Connection connection, StoreOptions options) throws SQLException {
-    return Waiting.immediately(
-        connection,
-        "read the schema for the first time",
-        () -> {
-          KnownFile found = Recognition.first(connection, options);
-          SchemaMemory.save(connection, found);
-          return found;
-        });
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.capture.Layout.Table;
 import dev.marmot.sqlite.ddl.capture.Recognised.Rows;
 import dev.marmot.sqlite.ddl.capture.UnloggedChanges.FormerTable;
@@ -15,6 +16,7 @@ import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.MissingObjects;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.TriggerMarker;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -92,6 +94,18 @@ final class Recognition implements AutoCloseable {
       Recognised found = all.run();
       return found.known(found.schema(), found.schema(), List.of());
     }
+  }
+
+  /** Takes the schema that a file has for its first one. */
+  static KnownFile saveFirst(Connection connection, StoreOptions options) throws SQLException {
+    return Waiting.immediately(
+        connection,
+        "read the schema for the first time",
+        () -> {
+          KnownFile found = first(connection, options);
+          SchemaMemory.save(connection, found);
+          return found;
+        });
   }
 
   Recognised run() throws SQLException {

@@ -1,0 +1,133 @@
+package dev.marmot.sqlite.store;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.ddl.capture.FirstTables;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file that a store works on: the application's, or its {@link Placeholder} until the
+ * application's is needed. Thread-safe; callers must not be in an apply transaction.
+ */
+final class CurrentFile implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(CurrentFile.class);
+  private static final Duration LOCK_WAIT = Duration.ofMillis(250);
+
+  private final StoreOptions options;
+  private final OpenFile first;
+  private final ReentrantLock moving = new ReentrantLock();
+  private volatile OpenFile open;
+  private volatile @Nullable Placeholder placeholder;
+  private volatile Consumer<StoreSides> setUp = sides -> {};
+
+  /**
+   * @param placeholder null if {@code open} is the application's file
+   */
+  CurrentFile(OpenFile open, @Nullable Placeholder placeholder, StoreOptions options) {
+    this.options = options;
+    this.first = open;
+    this.open = open;
+    this.placeholder = placeholder;
+  }
+
+  OpenFile get() {
+    return open;
+  }
+
+  StoreSides sides() {
+    return open.sides();
+  }
+
+  /** Sets something on later connections before their first use. */
+  void whenMoving(Consumer<StoreSides> setting) {
+    setUp = setUp.andThen(setting);
+  }
+
+  /** Keeps a value in the file. */
+  void meta(String key, String value) {
+    unmoved(
+        () -> {
+          sides().status().meta(key, value);
+          sides().memory().meta(key, value);
+          return true;
+        });
+  }
+
+  /** Does something while the store stays on one file. */
+  @CanIgnoreReturnValue
+  <T> T unmoved(Supplier<T> action) {
+    moving.lock();
+    try {
+      return action.get();
+    } finally {
+      moving.unlock();
+    }
+  }
+
+  /**
+   * Moves to the application's file if that has tables by now; waits until their migration is over.
+   */
+  void follow() {
+    Placeholder from = placeholder;
+    if (from != null
+        && !first
+            .sides()
+            .watch()
+            .use("read " + from.database(), new FirstTables(from.database())::isBlank)) {
+      move();
+    }
+  }
+
+  /** Moves to the application's file. */
+  void move() {
+    if (placeholder == null) {
+      return;
+    }
+    unmoved(
+        () -> {
+          Placeholder from = placeholder;
+          if (from != null) {
+            first.sides().watch().run("open " + from.database(), () -> moveFrom(from));
+          }
+          return true;
+        });
+  }
+
+  private void moveFrom(Placeholder from) throws SQLException, IOException {
+    new FirstTables(from.database()).awaitQuiet(options.clock());
+    // The placeholder's write lock keeps the applier out. It looks for a move when it gets the
+    // lock.
+    try (Connection locked = new DatabaseFile(from.file(), LOCK_WAIT).connect()) {
+      Waiting.lock(locked, "create Marmot's tables");
+      from.copyTables();
+      OpenFile next = OpenFile.open(from.database(), options, () -> {});
+      setUp.accept(next.sides());
+      open = next;
+      placeholder = null;
+    }
+    first.sides().retire();
+    from.delete();
+    log.atInfo().addKeyValue("file", from.database()).log("first tables found");
+  }
+
+  @Override
+  public void close() throws SQLException {
+    StoreSides last = sides();
+    try (last) {
+      if (!last.equals(first.sides())) {
+        first.sides().close();
+      }
+    }
+  }
+}

@@ -1,0 +1,32 @@
+package dev.marmot.sqlite.store;
+
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.snapshot.Staging;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** A database that a store has open, with everything that is bound to its path. */
+record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
+  // How long SQLite itself waits for a lock before the store looks whether it may go on waiting.
+  private static final Duration LOCK_WAIT = Duration.ofMillis(250);
+
+  static OpenFile open(Path database, StoreOptions options, Hooks.Moment first)
+      throws SQLException, IOException {
+    DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
+    file.check();
+    Path real = database.toRealPath();
+    Staging staging = new Staging(real, options);
+    staging.clean();
+    return new OpenFile(
+        real, staging, new WalSync(wal(real)), StoreSides.open(file, options, first));
+  }
+
+  static Path wal(Path database) {
+    return database.resolveSibling(database.getFileName() + "-wal");
+  }
+}
