@@ -1,7 +1,10 @@
 package dev.marmot.node.simulation;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.PossibleDeletes;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -121,7 +124,18 @@ final class SqliteTwin implements MemoryDisk.Mirror, AutoCloseable {
   void transact(List<Statements.Sql> statements) {
     execute("BEGIN IMMEDIATE", List.of());
     statements.forEach(statement -> execute(statement.text(), statement.parameters()));
+    keepOnlyChanges();
     execute("COMMIT", List.of());
+  }
+
+  /** The memory store logs no collision that displaced nothing. */
+  private void keepOnlyChanges() {
+    try {
+      PossibleDeletes.settleAll(connection(), new SchemaReader());
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+    execute("DELETE FROM __marmot_change_log WHERE tbl=" + Hooks.NO_TABLE, List.of());
   }
 
   /** All rows as text, by table and key. */
