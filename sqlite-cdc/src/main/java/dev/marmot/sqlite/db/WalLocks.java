@@ -46,7 +46,7 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
       long inode = ((Number) Files.getAttribute(Path.of(real + "-shm"), "unix:ino")).longValue();
       long self = Long.parseLong(Files.readSymbolicLink(Path.of("/proc/self")).toString());
       long modified = Files.getLastModifiedTime(Path.of(real + "-wal")).to(TimeUnit.NANOSECONDS);
-      return parse(Files.readAllLines(LOCKS), inode, self, modified);
+      return parse(Files.readAllLines(LOCKS), inode, self, modified).withoutLitestream();
     } catch (IOException e) {
       log.atDebug().setCause(e).log("locks not read"); // the next use of the file reports why
       return NONE;
@@ -83,6 +83,18 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
       }
     }
     return new WalLocks(Set.copyOf(readers), Set.copyOf(writers), (int) own, logModified);
+  }
+
+  /** Litestream always has a read transaction open, and never writes in it. */
+  private WalLocks withoutLitestream() {
+    Set<Long> others = new HashSet<>(readers);
+    others.removeIf(
+        process ->
+            ProcessHandle.of(process)
+                .flatMap(handle -> handle.info().command())
+                .filter(command -> command.endsWith("/litestream"))
+                .isPresent());
+    return new WalLocks(Set.copyOf(others), writers, ownReadLocks, logModified);
   }
 
   WalLocks withReader(long process) {

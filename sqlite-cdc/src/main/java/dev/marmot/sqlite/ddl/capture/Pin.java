@@ -38,6 +38,7 @@ public final class Pin implements AutoCloseable {
   private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(300);
 
   private final long frameBytes;
+  private final LitestreamRestart litestream = new LitestreamRestart();
   private PinnedReader held;
   private PinnedReader spare;
   private @Nullable Header header;
@@ -113,6 +114,7 @@ public final class Pin implements AutoCloseable {
    * older one, and so it is never free.
    */
   synchronized void stepAside(Header known) throws SQLException {
+    litestream.idle(spare);
     // A reader that begins when all is copied does not use the log, and is in no checkpoint's way.
     boolean copied = spare.isLogCopied();
     if (!move(known).equals(known) || copied) {
@@ -153,10 +155,13 @@ public final class Pin implements AutoCloseable {
   }
 
   private Header move(Header known) throws SQLException {
+    boolean release = litestream.isAwaited(spare);
     Header now = spare.begin();
     boolean moved = false;
     try {
-      if (now.equals(known)) {
+      if (now.equals(known) && release) {
+        letGo();
+      } else if (now.equals(known)) {
         letGo();
         PinnedReader former = held;
         held = spare;

@@ -96,6 +96,29 @@ class PinTest {
   }
 
   @Test
+  void litestream_restartsTheLogOfAnIdleFile() throws SQLException {
+    run("PRAGMA synchronous=OFF", "PRAGMA wal_autocheckpoint=0", "CREATE TABLE _litestream_seq(n)");
+    Header known = Header.read(application);
+    try (Connection litestream = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      Statements.execute(litestream, "BEGIN");
+      assertThat(Statements.number(litestream, "SELECT count(*) FROM t")).isEqualTo(2);
+      run("INSERT INTO t VALUES(3,zeroblob(1100*4096))");
+      for (int second = 0; second < 2; second++) {
+        pin.stepAside(known);
+        assertThat(pin.frames()).isGreaterThan(1_100);
+        Statements.execute(litestream, "COMMIT");
+        run("PRAGMA wal_checkpoint(PASSIVE)");
+        Statements.execute(litestream, "BEGIN");
+        assertThat(Statements.number(litestream, "SELECT count(*) FROM t")).isEqualTo(3);
+        run("INSERT INTO _litestream_seq VALUES(1)");
+        pin.renew(known);
+      }
+      assertThat(pin.frames()).isOne();
+      assertThat(pin.before()).isPresent();
+    }
+  }
+
+  @Test
   void writeAheadLog_startsAnew_besideAnApplicationThatNeverPauses() throws Exception {
     run("PRAGMA synchronous=OFF", "CREATE TABLE big(id INTEGER PRIMARY KEY, x BLOB)");
     Header known = Header.read(application);
