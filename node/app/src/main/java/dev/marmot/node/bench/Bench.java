@@ -82,7 +82,7 @@ public final class Bench {
                   started,
                   Unit.MILLISECONDS,
                   Processes.emptyMillis(options)));
-      case HOOKS -> Loads.hooks(rig);
+      case HOOKS -> TriggerCosts.measure(rig);
       case IDLE -> Processes.idle(rig);
       case DELAY -> Delay.measure(rig);
       case BULK -> Loads.bulk(rig);

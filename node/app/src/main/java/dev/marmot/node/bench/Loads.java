@@ -1,9 +1,7 @@
 package dev.marmot.node.bench;
 
 import dev.marmot.node.local.LocalNode;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.sample.LoadTable;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,13 +13,12 @@ import java.util.stream.IntStream;
 /** Many rows at once, until every node has them. Stateless. */
 final class Loads {
   static final List<Integer> SIZES = List.of(1, 10, 100, 1000, 10_000);
-  private static final int USUAL = 1000;
+  static final int USUAL = 1000;
 
   /** Transactions in a load of small ones: it would take minutes otherwise. */
   static final int MOST_TRANSACTIONS = 5000;
 
   private static final int MOST_UNSYNCED = 30_000;
-  private static final int HOOK_TURNS = 5;
 
   private Loads() {}
 
@@ -80,36 +77,6 @@ final class Loads {
             perSecond(rows * nodes, load(rig, all, USUAL, rows)),
             Unit.ROWS_A_SECOND,
             perSecond(rows * nodes, plain(rig, USUAL, rows * nodes))));
-  }
-
-  /** The same rows in a file with hooks and in one without, in turns; the best of each. */
-  static List<Measurement> hooks(Rig rig) throws IOException {
-    Path plain = rig.folder().directory().resolve("plain.db");
-    Path hooked = rig.folder().directory().resolve("hooked.db");
-    rig.create(plain);
-    rig.create(hooked);
-    SqliteReplicaStore.open(hooked, StoreOptions.defaults("bench")).close();
-    int rows = rig.options().rows();
-    long without = Long.MAX_VALUE;
-    long with = Long.MAX_VALUE;
-    for (int turn = 0; turn < HOOK_TURNS; turn++) {
-      without = Math.min(without, time(rig, plain, rows));
-      with = Math.min(with, time(rig, hooked, rows));
-    }
-    return List.of(
-        Measurement.of(
-            "an application's inserts into a file with hooks",
-            perSecond(rows, with),
-            Unit.ROWS_A_SECOND,
-            perSecond(rows, without)));
-  }
-
-  private static long time(Rig rig, Path file, int rows) {
-    try (LoadTable table = rig.open(file)) {
-      long begin = System.nanoTime();
-      var unused = write(table, 1, USUAL, rows);
-      return System.nanoTime() - begin;
-    }
   }
 
   /** One node is away meanwhile. */

@@ -6,7 +6,7 @@ import java.util.Locale;
 public enum Scenario {
   /** All nodes for the first time, until all are ready. */
   START,
-  /** What the hooks of Marmot cost an application that inserts rows. */
+  /** What the hooks of Marmot cost an application that connects and inserts rows. */
   HOOKS,
   /** What nodes take that have nothing to do. */
   IDLE,

@@ -3,6 +3,7 @@ package dev.marmot.node.bench;
 /** What a figure counts. */
 public enum Unit {
   MILLISECONDS("ms", false),
+  MICROSECONDS("us of CPU", false),
   ROWS_A_SECOND("rows/s", true),
   PERCENT_OF_A_CORE("% of a core", false),
   MEBIBYTES("MiB", false),
