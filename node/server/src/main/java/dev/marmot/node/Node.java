@@ -10,6 +10,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.hooks.Cleanup;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ public final class Node implements RunningNode {
 
   private Node(NodeConfig config, Consumer<String> progress) throws IOException {
     try {
+      Extensions.add(config.replication().extensions());
       NodeConfig found = Discovery.resolve(config, progress);
       new FromStore(found, progress).restore();
       control = new Assembly(found, parts, this::fail).assemble(progress);

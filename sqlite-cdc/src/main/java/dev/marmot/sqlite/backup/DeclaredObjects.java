@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.backup;
 
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -54,6 +55,7 @@ record DeclaredObjects(
   }
 
   static DeclaredObjects read(Connection file, TablePatterns excluded) throws SQLException {
+    Set<String> shadows = Extensions.shadowTables(file);
     Map<String, List<Declared>> groups = new LinkedHashMap<>();
     try (Query objects =
         new Query(
@@ -68,7 +70,10 @@ record DeclaredObjects(
           row -> {
             String table = row.text(3);
             boolean local = excluded.match(table) || LockTables.contains(table);
-            if (!Sql.isOwn(row.text(1)) && !Sql.isOwn(table) && !local) {
+            if (!Sql.isOwn(row.text(1))
+                && !Sql.isOwn(table)
+                && !local
+                && !shadows.contains(table)) {
               groups
                   .computeIfAbsent(Sql.fold(table), name -> new ArrayList<>())
                   .add(new Declared(row.text(0), row.text(1), row.text(2)));

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.backup;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.backup.DeclaredObjects.Declared;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
@@ -23,6 +24,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Gives a file the schema of a backup, in one transaction on a connection of its own. To a store
@@ -152,11 +155,17 @@ public final class SchemaRestore {
 
   /** The name of a shadow table is that of its virtual table, an underscore, and one word. */
   private void copyShadowTables(String virtual) throws SQLException {
-    for (String shadow :
-        texts(
-            "SELECT name FROM pragma_table_list WHERE schema='backup' AND type='shadow'"
-                + " AND rtrim(name,'abcdefghijklmnopqrstuvwxyz')=?1||'_'",
-            virtual)) {
+    Set<String> shadows =
+        new TreeSet<>(
+            texts(
+                "SELECT name FROM pragma_table_list WHERE schema='backup' AND type='shadow'"
+                    + " AND rtrim(name,'abcdefghijklmnopqrstuvwxyz')=?1||'_'",
+                virtual));
+    for (String sql :
+        texts("SELECT sql FROM backup.sqlite_schema WHERE type='table' AND name=?1", virtual)) {
+      shadows.addAll(Extensions.shadowTables(sql));
+    }
+    for (String shadow : shadows) {
       execute("DELETE FROM main." + Sql.quote(shadow));
       copyRows(shadow);
     }

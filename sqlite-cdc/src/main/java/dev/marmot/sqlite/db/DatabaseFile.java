@@ -77,7 +77,9 @@ public final class DatabaseFile {
     try {
       SQLiteConnection connection =
           (SQLiteConnection)
-              checked(new FileConnection(uri, config.toProperties(), transactions, afterClose));
+              checked(
+                  Extensions.loadInto(
+                      new FileConnection(uri, config.toProperties(), transactions, afterClose)));
       // Else the driver tries after each statement to begin a transaction and to commit it.
       connection.getConnectionConfig().setAutoCommit(false);
       return connection;

@@ -12,7 +12,7 @@ public final class ImmutableFile {
   public static Connection connect(Path path) throws SQLException {
     SQLiteConfig config = DatabaseFile.settings();
     config.setReadOnly(true);
-    return config.createConnection("jdbc:sqlite:" + uri(path));
+    return Extensions.loadInto(config.createConnection("jdbc:sqlite:" + uri(path)));
   }
 
   /** What ATTACH takes. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.doctor;
 
+import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;

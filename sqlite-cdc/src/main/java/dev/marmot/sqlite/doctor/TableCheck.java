@@ -1,16 +1,20 @@
 package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
+import dev.marmot.sqlite.schema.VersionDependence;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -38,6 +42,7 @@ final class TableCheck {
 
   void run() throws SQLException {
     schema.unsupported().forEach(table -> findings.refusal(table.table(), table.reason()));
+    boolean refusesVersions = VersionPolicy.refusesByDefault(connection);
     Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
     for (TableSchema table :
         schema.tables().values().stream()
@@ -46,8 +51,35 @@ final class TableCheck {
       key(table, autoincrement);
       DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
       unique(table, declared);
-      new ExpressionCheck(connection, table.name(), declared).run(findings);
+      versions(table, refusesVersions);
       triggers(table);
+    }
+    if (schema.tables().values().stream()
+        .anyMatch(
+            table -> !table.uniqueIndexes().isEmpty() || table.keyKind() == KeyKind.DECLARED)) {
+      findings.note(
+          "application",
+          "two sequences fail until Marmot has replaced its triggers: a write to a table that was renamed with legacy_alter_table=ON, and dropping a just renamed column of a unique index",
+          "commit the rename, run `marmot wait` or pause for two seconds, and then continue");
+    }
+  }
+
+  private void versions(TableSchema table, boolean refused) throws SQLException {
+    List<VersionDependence.Dependent> certain =
+        VersionDependence.declared(connection, table.name());
+    if (refused && !certain.isEmpty()) {
+      findings.refusal(table.name(), certain.get(0).refusal());
+      return;
+    }
+    for (VersionDependence.Dependent found : VersionDependence.withRows(connection, table.name())) {
+      findings.warning(
+          Topic.VERSION,
+          "table " + table.name(),
+          ("its %s can differ between SQLite versions: it %s, so the application can get other values"
+                  + " or \"database disk image is malformed\" for replicated rows")
+              .formatted(found.object(), found.cause()),
+          "use SQLite %s in the application, as Marmot does, or store the value in an ordinary column"
+              .formatted(DatabaseFile.text(connection, "SELECT sqlite_version()")));
     }
   }
 
@@ -58,7 +90,7 @@ final class TableCheck {
           subject,
           "it declares no primary key: rows that nodes insert at the same time all stay, and some"
               + " of them get another rowid. Against VACUUM, which would renumber the rows, Marmot"
-              + " adds an empty index",
+              + " adds an empty index, which `sqlite-utils transform` asks you to drop first",
           "do not store its rowids, or declare a key; see docs/concepts/keys.md#no-declared-key");
     } else if (autoincrement.contains(table.name())) {
       findings.note(

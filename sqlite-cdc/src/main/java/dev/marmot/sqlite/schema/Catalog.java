@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.schema;
 
+import dev.marmot.sqlite.db.Extensions;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -46,6 +47,10 @@ final class Catalog {
               Sql.fold(rows.getString(1)), new Kind(rows.getString(2), rows.getInt(3) != 0));
         }
       }
+    }
+    for (String name : Extensions.shadowTables(connection)) {
+      catalog.kinds.computeIfPresent(
+          Sql.fold(name), (table, kind) -> new Kind("shadow", kind.withoutRowid()));
     }
     return catalog;
   }

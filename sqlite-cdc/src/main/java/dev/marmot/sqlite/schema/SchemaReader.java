@@ -29,6 +29,7 @@ public final class SchemaReader {
   private final TablePatterns excluded;
   private final boolean keepBoth;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
+  private final Map<String, List<Catalog.Entry>> independent = new ConcurrentHashMap<>();
 
   public SchemaReader() {
     this(TablePatterns.NONE);
@@ -73,6 +74,7 @@ public final class SchemaReader {
     Set<String> unknown = unknownModules(connection, catalog);
     Map<String, TableSchema> tables = new HashMap<>();
     List<RefusedTable> refused = new ArrayList<>();
+    boolean refusesVersions = VersionPolicy.isRefused(connection);
     Set<String> maintained = new HashSet<>();
     for (String name : catalog.userTables()) {
       if (catalog.virtual(name) || catalog.shadow(name) || excluded.match(name)) {
@@ -83,6 +85,9 @@ public final class SchemaReader {
         checkNotLock(name, catalog);
         checkNotShadow(name, unknown);
         TableSchema table = table(name, catalog, reader);
+        if (refusesVersions) {
+          checkVersions(connection, name, catalog);
+        }
         tables.put(name, withTriggers(connection, table, catalog, unknown, maintained));
       } catch (Refusal e) {
         refused.add(new RefusedTable(name, String.valueOf(e.getMessage())));
@@ -92,6 +97,7 @@ public final class SchemaReader {
         .link(tables, Set.copyOf(Autoincrement.tables(connection)), keepBoth);
     refused.addAll(virtualTables(catalog, maintained));
     known.keySet().retainAll(catalog.userTables());
+    independent.keySet().retainAll(known.keySet());
     return new DatabaseSchema(
         Long.parseLong(pragma(connection, "schema_version")),
         pragma(connection, "encoding"),
@@ -137,6 +143,18 @@ public final class SchemaReader {
       return true;
     } catch (SQLException e) {
       return false;
+    }
+  }
+
+  private void checkVersions(Connection connection, String name, Catalog catalog)
+      throws SQLException, Refusal {
+    List<Catalog.Entry> definition = catalog.definition(name);
+    if (!definition.equals(independent.get(name))) {
+      List<VersionDependence.Dependent> found = VersionDependence.declared(connection, name);
+      if (!found.isEmpty()) {
+        throw new Refusal(found.get(0).refusal());
+      }
+      independent.put(name, definition);
     }
   }
 

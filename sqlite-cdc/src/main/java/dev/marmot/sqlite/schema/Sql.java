@@ -101,4 +101,20 @@ public final class Sql {
     }
     return new String(chars);
   }
+
+  /** As sqlite.org/datatype3.html, section 3.1, derives it from the name of a type. */
+  public static String affinityOf(String type) {
+    String upper = type.toUpperCase(Locale.ROOT);
+    if (upper.contains("INT")) {
+      return "INTEGER";
+    }
+    if (upper.contains("CHAR") || upper.contains("CLOB") || upper.contains("TEXT")) {
+      return "TEXT";
+    }
+    if (upper.isEmpty() || upper.contains("BLOB")) {
+      return "BLOB";
+    }
+    boolean real = upper.contains("REAL") || upper.contains("FLOA") || upper.contains("DOUB");
+    return real ? "REAL" : "NUMERIC";
+  }
 }

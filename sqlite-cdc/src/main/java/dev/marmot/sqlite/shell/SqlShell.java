@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.shell;
 
+import dev.marmot.sqlite.db.Extensions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -32,7 +32,7 @@ public final class SqlShell implements AutoCloseable {
 
   /** Opens a file that is there. */
   public static SqlShell open(Path file, PrintWriter out) throws SQLException {
-    Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
+    Connection connection = Extensions.connect(file.toString());
     try (Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA busy_timeout=5000");
       return new SqlShell(connection, out);

@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Waiting;
@@ -52,6 +54,29 @@ final class CurrentFile implements AutoCloseable {
   /** Sets something on later connections before their first use. */
   void whenMoving(Consumer<StoreSides> setting) {
     setUp = setUp.andThen(setting);
+  }
+
+  /** Begins an apply transaction; does not move. */
+  SqliteTransaction begin() {
+    return begin(SqliteTransaction::begin);
+  }
+
+  SqliteTransaction begin(Consumer<SqliteTransaction> begin) {
+    while (true) {
+      StoreSides sides = sides();
+      ReplicaState before = sides.memory().state();
+      SqliteTransaction transaction =
+          new SqliteTransaction(sides.write(), before, sides::committed);
+      sides.watch().run("begin the apply transaction", () -> begin.accept(transaction));
+      if (sides.equals(sides())
+          && before.equals(sides.memory().state())
+          && sides.write().knowsSchema()) {
+        return transaction;
+      }
+      transaction
+          .close(); // the store moved, or the application changes the schema or dropped our tables
+      sides().awaitSchema();
+    }
   }
 
   /** Keeps a value in the file. */

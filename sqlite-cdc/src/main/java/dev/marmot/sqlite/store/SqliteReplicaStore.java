@@ -124,32 +124,13 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public SqliteTransaction begin() {
     file.follow();
-    return beginHere();
+    return file.begin();
   }
 
   @Override
   public ApplyTransaction beginEchoes() {
     file.follow();
-    return begin(SqliteTransaction::beginEchoes);
-  }
-
-  private SqliteTransaction beginHere() {
-    return begin(SqliteTransaction::begin);
-  }
-
-  private SqliteTransaction begin(Consumer<SqliteTransaction> begin) {
-    while (true) {
-      StoreSides sides = sides();
-      ReplicaState before = sides.memory().state();
-      SqliteTransaction transaction =
-          new SqliteTransaction(sides.write(), before, sides::committed);
-      sides.watch().run("begin the apply transaction", () -> begin.accept(transaction));
-      if (sides.equals(sides()) && before.equals(state()) && sides.write().knowsSchema()) {
-        return transaction;
-      }
-      transaction.close(); // the application changes the schema, or had dropped our tables
-      sides().awaitSchema();
-    }
+    return file.begin(SqliteTransaction::beginEchoes);
   }
 
   @Override
@@ -195,8 +176,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
                     "install the snapshot",
                     () ->
                         sides()
-                            .install(
-                                from, file.get().staging(), options, this::beginHere, removing)));
+                            .install(from, file.get().staging(), options, file::begin, removing)));
   }
 
   /**

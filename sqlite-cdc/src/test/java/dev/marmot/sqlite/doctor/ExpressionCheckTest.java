@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +38,7 @@ class ExpressionCheckTest {
           COMMIT"""
               .formatted(columns, index.contains("json_valid") ? "0" : "1", index));
     }
+    VersionPolicy.choose(file, Optional.of(true));
     return new Doctor(TablePatterns.NONE, false).examine(file);
   }
 

@@ -62,6 +62,8 @@ final class DoctorCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean json;
 
+  @Mixin private ExtensionOption extensions = new ExtensionOption();
+
   DoctorCommand(Environment environment) {
     this.environment = environment;
   }
@@ -69,6 +71,7 @@ final class DoctorCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Path path = database.file();
+    extensions.load();
     if (script != null) {
       return plan(path, script);
     }

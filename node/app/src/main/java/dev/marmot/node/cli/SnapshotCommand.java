@@ -206,6 +206,8 @@ final class SnapshotCommand implements Runnable {
 
     @Mixin private RestoreOptions stored = new RestoreOptions();
 
+    @Mixin private ExtensionOption extensions = new ExtensionOption();
+
     private Restore(Environment environment) {
       this.environment = environment;
     }
@@ -218,6 +220,7 @@ final class SnapshotCommand implements Runnable {
                   () ->
                       new ControlException(
                           Kind.INVALID, "to: must be the database to make (got nothing)"));
+      extensions.load();
       String restored =
           stored.isStore(file)
               ? stored.restore(environment, file, Path.of(target))

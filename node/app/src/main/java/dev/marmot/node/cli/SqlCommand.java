@@ -7,6 +7,7 @@ import java.nio.charset.Charset;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code marmot sql}. Confined to the main thread. */
@@ -25,12 +26,15 @@ final class SqlCommand implements Callable<Integer> {
   @Parameters(index = "1..*", paramLabel = "SQL", description = "One statement per argument.")
   private List<String> statements = List.of();
 
+  @Mixin private ExtensionOption extensions = new ExtensionOption();
+
   SqlCommand(Environment environment) {
     this.environment = environment;
   }
 
   @Override
   public Integer call() throws Exception {
+    extensions.load();
     try (SqlShell shell = SqlShell.open(DatabaseOption.existing(file), environment.out())) {
       for (String statement : statements) {
         shell.run(statement);

@@ -177,6 +177,9 @@ public record NodeConfig(
    * @param maxRemovedRows rows that Marmot itself may remove in one step; 0: any number
    * @param excluded tables that do not replicate; the same on all nodes
    * @param verifyEvery how often the files of all nodes are compared; zero: never by itself
+   * @param extensions SQLite extensions that every connection loads
+   * @param versionDependent whether tables replicate whose indexes or stored columns depend on
+   *     SQLite's version; empty: as the file records
    */
   public record ReplicationConfig(
       int inlineLimit,
@@ -191,7 +194,9 @@ public record NodeConfig(
       Duration schemaMaxHold,
       int maxRemovedRows,
       TablePatterns excluded,
-      Duration verifyEvery) {}
+      Duration verifyEvery,
+      List<Path> extensions,
+      Optional<Boolean> versionDependent) {}
 
   /** What becomes of what an application changes in its schema. */
   public enum SchemaMode {

@@ -264,7 +264,9 @@ public final class NodeConfigLoader {
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),
         values.number("max-removed-rows", DEFAULT_MAX_REMOVED_ROWS, 0, 1_000_000_000),
         values.read("exclude", NodeConfigLoader::patterns).orElse(TablePatterns.NONE),
-        values.read("verify-every", NodeConfigLoader::often).orElse(DEFAULT_VERIFY_EVERY));
+        values.read("verify-every", NodeConfigLoader::often).orElse(DEFAULT_VERIFY_EVERY),
+        values.read("load-extension", NodeConfigLoader::paths).orElse(List.of()),
+        values.read("version-dependent-tables", NodeConfigLoader::replicates));
   }
 
   /** Format 1 accepted up to 1 MiB. The limit only chooses a route, so a lower one is harmless. */
@@ -312,6 +314,18 @@ public final class NodeConfigLoader {
       case "keep-last" -> false;
       case "keep-both" -> true;
       default -> throw new IllegalArgumentException("must be keep-last or keep-both");
+    };
+  }
+
+  private static List<Path> paths(String text) {
+    return Pattern.compile(",").splitAsStream(text).map(name -> path(name.strip())).toList();
+  }
+
+  private static boolean replicates(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "replicate" -> true;
+      case "refuse" -> false;
+      default -> throw new IllegalArgumentException("must be refuse or replicate");
     };
   }
 

@@ -215,7 +215,21 @@ public final class NodeOptions {
             + ". Each node needs 16 times this much heap, at least 128 MiB.");
     keys(spec);
     locks(spec);
+    sqlite(spec);
     choices(spec);
+  }
+
+  private static void sqlite(List<Option> spec) {
+    values(
+        spec,
+        "load-extension",
+        "FILE,...",
+        "SQLite extensions that the schema needs, such as sqlite-vec. Repeatable.");
+    value(
+        spec,
+        "version-dependent-tables",
+        "refuse|replicate",
+        "Tables whose indexes or stored columns round or format REAL values; default refuse. Replicate them only if the application has Marmot's SQLite version. Remembered in the file.");
   }
 
   private static void keys(List<Option> spec) {

@@ -6,6 +6,7 @@ import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.Placeholder;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -64,6 +65,7 @@ final class StartFile implements AutoCloseable {
             table -> progress.accept("reading the file for the first comparison: " + table));
     reading = content;
     boolean known = Adoption.isReplicated(holder);
+    VersionPolicy.choose(holder, config.replication().versionDependent());
     SqliteReplicaStore store =
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);
     String self = Integer.toString(config.self().value());
@@ -73,6 +75,7 @@ final class StartFile implements AutoCloseable {
       Path kept = Adoption.keepAside(config.database(), Instant.now());
       log.atWarn().addKeyValue("copy", kept).log("replacing the file's rows with the cluster's");
       boolean renewed = Adoption.adopt(holder);
+      VersionPolicy.choose(holder, config.replication().versionDependent());
       store = SqliteReplicaStore.open(placeholder, holder, options, () -> {});
       if (!renewed) {
         store.requireInstall();

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.ddl.model.SchemaObject;
 import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TriggerSql;
+import dev.marmot.sqlite.schema.VersionDependence;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -161,6 +162,15 @@ final class Dependants {
 
   /** False when an index refuses a row: a duplicate, or a value for which its expression fails. */
   private boolean create(SchemaObject object) throws SQLException {
+    if (object.kind() == Kind.INDEX) {
+      String table = Objects.requireNonNull(to.tables().get(object.table())).name();
+      Optional<String> refusal =
+          VersionDependence.refusal(connection, table, object.name(), object.sql());
+      if (refusal.isPresent()) {
+        held.put(object, refusal.get());
+        return true;
+      }
+    }
     boolean compiled = false;
     try (PreparedStatement statement = connection.prepareStatement(object.sql())) {
       compiled = true;

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
 import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.VersionDependence;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -79,7 +80,11 @@ public final class Preparation {
       boolean done = slow && table == null;
       if (done) {
         dropped.add(old);
-      } else if (slow && table != null && number != null && canBePrepared(old, table)) {
+      } else if (slow
+          && table != null
+          && number != null
+          && canBePrepared(old, table)
+          && mayCreate(connection, old, indexes(from, to, table))) {
         PreparedTable prepared =
             new PreparedTable(connection, old, table, indexes(from, to, table), number);
         log.atInfo()
@@ -101,6 +106,17 @@ public final class Preparation {
       }
     }
     return new Preparation(connection, from, tables, dropped, locked);
+  }
+
+  private static boolean mayCreate(
+      Connection connection, MigratedTable table, List<SchemaObject> indexes) throws SQLException {
+    for (SchemaObject index : indexes) {
+      if (VersionDependence.refusal(connection, table.name(), index.name(), index.sql())
+          .isPresent()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Those whose names no other table's index has yet. */

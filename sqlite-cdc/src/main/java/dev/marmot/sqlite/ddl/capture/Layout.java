@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.FileSchemaReader;
 import dev.marmot.sqlite.ddl.model.MigratedColumn;
@@ -105,7 +104,7 @@ record Layout(Header header, FileSchema named, Map<String, Table> tables, Set<St
                   .add(
                       new Column(
                           row.text(1),
-                          ColumnDeclarations.affinityOf(row.number(3) != 0 ? "" : row.text(2)),
+                          Sql.affinityOf(row.number(3) != 0 ? "" : row.text(2)),
                           row.number(4) != 0)));
     }
     return columns;

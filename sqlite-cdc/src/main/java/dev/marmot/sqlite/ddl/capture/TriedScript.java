@@ -2,6 +2,7 @@ package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Statements;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -39,8 +39,8 @@ public record TriedScript(FileSchema before, FileSchema after) {
       throws SQLException, IOException {
     Path directory = Files.createTempDirectory("marmot-plan");
     Path copy = directory.resolve("schema.db");
-    try (Connection then = DriverManager.getConnection("jdbc:sqlite:" + copy);
-        Connection now = DriverManager.getConnection("jdbc:sqlite:" + copy)) {
+    try (Connection then = Extensions.connect(copy.toString());
+        Connection now = Extensions.connect(copy.toString())) {
       Statements.execute(now, "PRAGMA journal_mode=WAL");
       Statements.execute(now, "PRAGMA synchronous=OFF");
       for (String sql : texts(file)) {

@@ -9,7 +9,6 @@ import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -51,23 +50,7 @@ public record ColumnDeclarations(TableText text) {
   /** The affinity of a column. */
   public String affinity(String column) {
     String type = String.join(" ", type(column));
-    return affinityOf(text.strict() && type.equals("any") ? "" : type);
-  }
-
-  /** As sqlite.org/datatype3.html, section 3.1, derives it from the name of a type. */
-  public static String affinityOf(String type) {
-    String upper = type.toUpperCase(Locale.ROOT);
-    if (upper.contains("INT")) {
-      return "INTEGER";
-    }
-    if (upper.contains("CHAR") || upper.contains("CLOB") || upper.contains("TEXT")) {
-      return "TEXT";
-    }
-    if (upper.isEmpty() || upper.contains("BLOB")) {
-      return "BLOB";
-    }
-    boolean real = upper.contains("REAL") || upper.contains("FLOA") || upper.contains("DOUB");
-    return real ? "REAL" : "NUMERIC";
+    return Sql.affinityOf(text.strict() && type.equals("any") ? "" : type);
   }
 
   /** The affinities and collations of a table's key, which decide what keys are equal. */

@@ -1,12 +1,12 @@
 package dev.marmot.sqlite.ddl.model;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ public final class ColumnFills implements AutoCloseable {
 
   public ColumnFills() {
     try {
-      scratch = DriverManager.getConnection("jdbc:sqlite::memory:");
+      scratch = Extensions.connect(":memory:");
       Statements.execute(scratch, "CREATE TABLE t(a)");
       Statements.execute(scratch, "INSERT INTO t VALUES(1)");
     } catch (SQLException e) {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.ddl.model;
 
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -8,7 +9,6 @@ import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -34,7 +34,7 @@ final class ScratchDatabase implements AutoCloseable {
 
   ScratchDatabase() {
     try {
-      connection = DriverManager.getConnection("jdbc:sqlite::memory:");
+      connection = Extensions.connect(":memory:");
     } catch (SQLException e) {
       throw new SqliteReplicationException("cannot open a database in memory", e);
     }

@@ -1,16 +1,14 @@
-package dev.marmot.sqlite.doctor;
+package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
-import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 
 /** The declared types of a table's columns, generated ones included. Immutable. */
-record DeclaredColumns(Map<String, String> types) {
-  static DeclaredColumns read(Connection connection, String table) throws SQLException {
+public record DeclaredColumns(Map<String, String> types) {
+  public static DeclaredColumns read(Connection connection, String table) throws SQLException {
     Map<String, String> types = new HashMap<>();
     try (Query query =
         new Query(connection, "SELECT name,type FROM pragma_table_xinfo(?1,'main')")) {
@@ -19,21 +17,21 @@ record DeclaredColumns(Map<String, String> types) {
     return new DeclaredColumns(Map.copyOf(types));
   }
 
-  boolean has(String column) {
+  public boolean has(String column) {
     return types.containsKey(Sql.fold(column));
   }
 
   /** Whether the column has INTEGER affinity. */
-  boolean isInteger(String column) {
+  public boolean isInteger(String column) {
     return type(column).contains("int");
   }
 
   String affinity(String column) {
-    return ColumnDeclarations.affinityOf(type(column));
+    return Sql.affinityOf(type(column));
   }
 
   /** Whether the type is meant for numbers with a fraction. */
-  boolean isFractional(String column) {
+  public boolean isFractional(String column) {
     return affinity(column).equals("REAL") || type(column).matches("(decimal|numeric).*");
   }
 

@@ -1,17 +1,11 @@
-package dev.marmot.sqlite.doctor;
+package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
-import dev.marmot.sqlite.doctor.Report.Topic;
-import dev.marmot.sqlite.schema.GeneratedSql;
-import dev.marmot.sqlite.schema.IndexSql;
-import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +20,8 @@ import java.util.regex.Pattern;
  * replicated rows; if the application's gets another value, it cannot find the index entry and
  * reports corruption. Confined to one thread.
  */
-final class ExpressionCheck {
+public final class VersionDependence {
+
   /** Functions whose last digits depend on the implementation. */
   private static final Pattern INEXACT =
       Pattern.compile("round|exp|ln|log(2|10)?|pow(er)?|a?(sin|cos|tan)h?|atan2");
@@ -43,14 +38,53 @@ final class ExpressionCheck {
   private final DeclaredColumns declared;
   private final Map<String, String> generated = new HashMap<>();
 
-  ExpressionCheck(Connection connection, String table, DeclaredColumns declared) {
-    this.connection = connection;
-    this.table = table;
-    this.declared = declared;
+  private final Map<String, IndexSql> objects = new TreeMap<>();
+  private final boolean readsRows;
+
+  /**
+   * An index or a column that depends on the version.
+   *
+   * @param object such as "index by_price"
+   * @param cause completes "it ..."
+   */
+  public record Dependent(String object, String cause) {
+    /** Why its table does not replicate, and after the semicolon what to do. */
+    public String refusal() {
+      return "its %s %s, which SQLite versions do differently, and a difference corrupts the file; store the value in an ordinary column, or give the application Marmot's SQLite version and all nodes --version-dependent-tables replicate"
+          .formatted(object, cause);
+    }
   }
 
-  void run(Findings findings) throws SQLException {
-    Map<String, IndexSql> objects = new TreeMap<>();
+  private VersionDependence(Connection connection, String table, boolean readsRows)
+      throws SQLException {
+    this.connection = connection;
+    this.table = table;
+    this.readsRows = readsRows;
+    this.declared = DeclaredColumns.read(connection, table);
+    readObjects();
+  }
+
+  /** What the declarations of a table prove. */
+  public static List<Dependent> declared(Connection connection, String table) throws SQLException {
+    return new VersionDependence(connection, table, false).dependents();
+  }
+
+  /** The same, and what depends on the version because of the values in its rows. */
+  public static List<Dependent> withRows(Connection connection, String table) throws SQLException {
+    return new VersionDependence(connection, table, true).dependents();
+  }
+
+  /** Why Marmot must not create this index in this file; empty if it may. */
+  public static Optional<String> refusal(
+      Connection connection, String table, String name, String index) throws SQLException {
+    return VersionPolicy.isRefused(connection)
+        ? new VersionDependence(connection, table, false)
+            .cause(IndexSql.parse(index))
+            .map(cause -> new Dependent("index " + name, cause).refusal())
+        : Optional.empty();
+  }
+
+  private void readObjects() throws SQLException {
     try (Query query =
         new Query(
             connection,
@@ -82,23 +116,14 @@ final class ExpressionCheck {
                       "column " + r.text(0),
                       new IndexSql(List.of(Sql.quote(r.text(0))), Optional.empty())));
     }
-    for (Map.Entry<String, IndexSql> object : objects.entrySet()) {
-      Optional<String> cause = cause(object.getValue());
-      if (cause.isPresent()) {
-        report(findings, object.getKey(), cause.get());
-      }
-    }
   }
 
-  private void report(Findings findings, String object, String cause) throws SQLException {
-    findings.warning(
-        Topic.VERSION,
-        "table " + table,
-        ("its %s can differ between SQLite versions: it %s, so the application can get other values"
-                + " or \"database disk image is malformed\" for replicated rows")
-            .formatted(object, cause),
-        "use SQLite %s in the application, as Marmot does, or store the value in an ordinary column"
-            .formatted(DatabaseFile.text(connection, "SELECT sqlite_version()")));
+  private List<Dependent> dependents() throws SQLException {
+    List<Dependent> found = new ArrayList<>();
+    for (Map.Entry<String, IndexSql> object : objects.entrySet()) {
+      cause(object.getValue()).ifPresent(cause -> found.add(new Dependent(object.getKey(), cause)));
+    }
+    return found;
   }
 
   private Optional<String> cause(IndexSql index) throws SQLException {
@@ -124,7 +149,7 @@ final class ExpressionCheck {
       Token token = tokens.get(i);
       String word = Sql.fold(token.value());
       boolean call = token.name() && i + 1 < tokens.size() && tokens.get(i + 1).symbol('(');
-      String cast = i > 0 && tokens.get(i - 1).is("AS") ? ColumnDeclarations.affinityOf(word) : "";
+      String cast = i > 0 && tokens.get(i - 1).is("AS") ? Sql.affinityOf(word) : "";
       if (call && INEXACT.matcher(word).matches()) {
         return Optional.of("calls " + word + "()");
       }
@@ -184,10 +209,11 @@ final class ExpressionCheck {
   }
 
   private boolean isEverReal(String expression, String rows) throws SQLException {
-    return Statements.number(
-            connection,
-            "SELECT EXISTS(SELECT 1 FROM main.%s WHERE CASE WHEN (%s) THEN typeof((%s))='real' END)"
-                .formatted(Sql.quote(table), rows, expression))
-        != 0;
+    return readsRows
+        && Statements.number(
+                connection,
+                "SELECT EXISTS(SELECT 1 FROM main.%s WHERE CASE WHEN (%s) THEN typeof((%s))='real' END)"
+                    .formatted(Sql.quote(table), rows, expression))
+            != 0;
   }
 }

@@ -1,0 +1,20 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.sqlite.db.Extensions;
+import java.nio.file.Path;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** The SQLite extensions of a command that opens a database itself. Confined to the main thread. */
+final class ExtensionOption {
+  @Option(
+      names = "--load-extension",
+      split = ",",
+      paramLabel = "FILE",
+      description = "SQLite extensions, as for marmot run.")
+  private List<Path> libraries = List.of();
+
+  void load() {
+    Extensions.add(libraries);
+  }
+}
