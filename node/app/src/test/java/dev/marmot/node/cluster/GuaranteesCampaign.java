@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** The checker of the guarantees, in its short form; see docs/internals/testing.md. */
 @Tag("alone")
-class GuaranteesIT {
+class GuaranteesCampaign {
   @Test
   void killsAndPausesUnderLoad_everyReaderSeesOneOrderOfWholeTransactions() throws Exception {
     // Twelve programs share the processors, so a recovery may take longer than promised.
