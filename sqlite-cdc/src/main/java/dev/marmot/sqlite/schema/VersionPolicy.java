@@ -15,15 +15,29 @@ import java.util.Optional;
  * every reader of its schema agrees. Stateless.
  */
 public final class VersionPolicy {
-  private static final String POLICY = "version_dependent_tables";
+  /**
+   * The key in {@code __marmot_meta}. Snapshots keep it, so copies and new nodes follow their
+   * donor.
+   */
+  public static final String POLICY = "version_dependent_tables";
 
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
   private VersionPolicy() {}
 
-  /** Whether such tables are refused in a file. Never in a snapshot, which no application uses. */
+  /** Whether such tables are refused in a file. */
   public static boolean isRefused(Connection connection) throws SQLException {
     return policy(connection).filter("refuse"::equals).isPresent();
+  }
+
+  /** Whether a file records the opposite of the operator's choice. */
+  public static boolean contradicts(Path database, boolean replicate) {
+    DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
+    try (Connection connection = file.connect()) {
+      return policy(connection).isPresent() && isRefused(connection) == replicate;
+    } catch (SQLException e) {
+      throw file.explained("open", e);
+    }
   }
 
   private static Optional<String> policy(Connection connection) throws SQLException {

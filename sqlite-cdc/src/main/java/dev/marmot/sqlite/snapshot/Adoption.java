@@ -9,6 +9,7 @@ import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.store.StoreFacts;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -95,7 +96,9 @@ public final class Adoption {
     for (String table : List.of("change_log", "held_back", "skipped", "parked", "hidden")) {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
-    statement.execute("DELETE FROM main.__marmot_meta WHERE key<>'cluster'");
+    statement.execute(
+        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s')"
+            .formatted(VersionPolicy.POLICY));
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,11 +89,13 @@ final class StagedCopy implements StagedReplica {
     return store.state().position();
   }
 
-  /** Of what the node kept in its file, only its cluster is other nodes' affair. */
+  /** Of what the node kept in its file, only its cluster and its policy concern other nodes. */
   private void mark() throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN");
-      statement.execute("DELETE FROM main.__marmot_meta WHERE key<>'cluster'");
+      statement.execute(
+          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s')"
+              .formatted(VersionPolicy.POLICY));
       statement.execute(
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));

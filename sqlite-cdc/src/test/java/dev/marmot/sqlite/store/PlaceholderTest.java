@@ -12,7 +12,6 @@ import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.hooks.TestFile;
-
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,12 +6,14 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.PreparedMigration;
+import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.hooks.TestFile;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.schema.VersionPolicy;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -59,6 +61,14 @@ class VersionDependentTablesTest {
     try (SqliteReplicaStore store = open(file, Optional.of(true))) {
       store.captureSchemaChange();
       assertThat(store.capture(0, Replica.ALL).orElseThrow().rows()).hasSize(1);
+    }
+  }
+
+  @Test
+  void snapshot_refusesWhatItsDonorDoes() {
+    try (SqliteReplicaStore store = open(file("app.db", TABLE + INDEX), Optional.empty());
+        StagedReplica staged = store.stage()) {
+      assertThat(SqliteSnapshot.of(staged.seal()).digests(TablePatterns.NONE)).isEmpty();
     }
   }
 

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.SpoolSpan;
 import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -83,6 +84,14 @@ final class MirrorKeeper implements AutoCloseable {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(Files.createDirectories(directory), prefix + "*.db")) {
       for (Path file : files) {
+        if (parts
+            .config()
+            .replication()
+            .versionDependent()
+            .filter(replicate -> VersionPolicy.contradicts(file, replicate))
+            .isPresent()) {
+          throw new IOException("version-dependent-tables has changed");
+        }
         follow(file);
       }
     } catch (IOException | RuntimeException e) {

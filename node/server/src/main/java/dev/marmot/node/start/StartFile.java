@@ -75,7 +75,6 @@ final class StartFile implements AutoCloseable {
       Path kept = Adoption.keepAside(config.database(), Instant.now());
       log.atWarn().addKeyValue("copy", kept).log("replacing the file's rows with the cluster's");
       boolean renewed = Adoption.adopt(holder);
-      VersionPolicy.choose(holder, config.replication().versionDependent());
       store = SqliteReplicaStore.open(placeholder, holder, options, () -> {});
       if (!renewed) {
         store.requireInstall();
