@@ -1,0 +1,40 @@
+"""Huey's SQLite queue with its consumer. The tasks, and the client that enqueues them, are in projects/huey."""
+import json
+from pathlib import Path
+
+from ..node import wait
+from ..tools import installed
+from .answers import Answers
+from .driver import PROJECTS, Driver
+
+VERSION = "3.5.5"
+PACKAGE = f"huey=={VERSION}"
+
+
+class Huey(Driver):
+    """Tasks with results, scheduled tasks, and a queue without a consumer."""
+
+    name, version = "huey", VERSION
+    port_count = 0
+
+    @classmethod
+    def install(cls, packages: Path) -> None:
+        installed(PACKAGE)
+
+    def start(self) -> None:
+        self.environment["PYTHONPATH"] = str(PROJECTS / "huey")
+        log = self.site.home / f"{self.name}.log"
+        log.write_bytes(b"")
+        self.serve(self.name, [f"{installed(PACKAGE)}/huey_consumer", "tasks.queue", "--workers=2", "--max-delay=0.2"],
+                   None)
+        consumer = self.servers[-1]
+        wait(lambda: "consumer started" in consumer.said() or consumer.failure(), "the consumer to start")
+
+    def write(self, batch: int) -> Answers:
+        return self._client(f"write({batch})")
+
+    def read(self) -> Answers:
+        return self._client("read()")
+
+    def _client(self, call: str) -> Answers:
+        return dict(json.loads(self.call(f"{installed(PACKAGE)}/python", "-c", f"import tasks; tasks.{call}")))

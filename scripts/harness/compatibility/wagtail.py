@@ -1,0 +1,78 @@
+"""The site that `wagtail start` generates, through the forms of its admin interface."""
+import re
+from pathlib import Path
+
+from ..migrating.catalog import DJANGO
+from ..tools import installed
+from .answers import Answers, Key
+from .client import Client
+from .driver import PASSWORD, Driver
+
+LOCAL_SETTINGS = """\
+import os
+from .base import DATABASES
+DATABASES["default"]["NAME"] = os.environ["DATABASE"]
+WAGTAIL_ENABLE_UPDATE_CHECK = False
+WAGTAIL_GRAVATAR_PROVIDER_URL = None
+"""
+
+
+class Wagtail(Driver):
+    """Pages with revisions, the search index, and a login on every copy."""
+
+    name, version = "wagtail", DJANGO[0].partition("==")[2]
+
+    @classmethod
+    def install(cls, packages: Path) -> None:
+        installed(*DJANGO)
+
+    def start(self) -> None:
+        project = self.site.shared / "mysite"
+        if not project.exists():
+            project.mkdir()
+            self.call(f"{installed(*DJANGO)}/wagtail", "start", "mysite", str(project))
+            (project / "mysite/settings/local.py").write_text(LOCAL_SETTINGS, encoding="utf-8")
+        self.call(*self._manage("migrate", "--noinput"))
+        self.serve(self.name, self._manage("runserver", "--noreload", f"127.0.0.1:{self.port}"), self.port)
+
+    def write(self, batch: int) -> Answers:
+        if batch == 0:
+            self.environment["DJANGO_SUPERUSER_PASSWORD"] = PASSWORD
+            self.call(*self._manage("createsuperuser", "--noinput", "--username=ann", "--email=ann@example.org"))
+        admin = self._login()
+        home = _page_id(admin, "home")
+        for animal in ("marmot", "beaver", "otter"):
+            _submit(admin, f"/admin/pages/add/home/homepage/{home}/",
+                    {"title": f"The {animal} {batch}", "slug": f"{animal}-{batch}", "action-publish": "yes"})
+        marmot, beaver, otter = (_page_id(admin, f"{animal}-{batch}") for animal in ("marmot", "beaver", "otter"))
+        _submit(admin, f"/admin/pages/{beaver}/edit/",
+                {"title": f"The marmot's neighbour {batch}", "slug": f"neighbour-{batch}", "action-publish": "yes"})
+        _submit(admin, f"/admin/pages/{otter}/delete/", {})
+        return {"pages": [Key("page", page) for page in (home, marmot, beaver, otter)]}
+
+    def read(self) -> Answers:
+        admin, visitor = self._login(), Client(self.port)
+        hits, moved = visitor.send("GET", "/search/?query=marmot"), visitor.send("GET", "/beaver-0/")
+        return {
+            "pages": [(Key("page", page["id"]), page["title"], page["meta"]["status"]["status"],
+                       page["meta"]["children"]["count"]) for page in admin.get("/admin/api/main/pages/")["items"]],
+            "search": sorted(re.findall(r'<h4><a href="([^"]*)">([^<]*)', hits)),
+            "redirect of the old slug": re.findall(r"<title>\s*(.*?)\s*</title>", moved, re.DOTALL)[:1]}
+
+    def _manage(self, *arguments: str) -> list[str]:
+        return [f"{installed(*DJANGO)}/python", str(self.site.shared / "mysite/manage.py"), *arguments]
+
+    def _login(self) -> Client:
+        admin = Client(self.port)
+        admin.send("GET", "/admin/login/")
+        _submit(admin, "/admin/login/", {"username": "ann", "password": PASSWORD})
+        admin.cookie("sessionid")
+        return admin
+
+
+def _submit(admin: Client, path: str, fields: dict[str, str]) -> None:
+    admin.submit(path, fields | {"csrfmiddlewaretoken": admin.cookie("csrftoken")})
+
+
+def _page_id(admin: Client, slug: str) -> int:
+    return int(admin.get(f"/admin/api/main/pages/?slug={slug}")["items"][0]["id"])
