@@ -4,12 +4,13 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, speed, sweeps,
-               tables, unchanged)
+from . import (answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, search, speed,
+               sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
-                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged}
+                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
+                "search": search}
 
 
 def measurement(name):
@@ -46,6 +47,7 @@ Measures clusters on this machine and prints the figures with their targets.
   distance delay and throughput of 3 to 7 nodes that are up to 200 ms apart (Linux; as root)
   scale  the same for up to 25 nodes, by a simulation with time
   tables a database with very many tables
+  search writes to a full-text table of a million documents
   sweeps loads by nodes, shards, bytes of a row, tables and size of the database, with a picture
   pure   the steps of a row without SQLite and Raft, by JMH (needs Maven)
 
@@ -69,6 +71,7 @@ Exit code 0: measured, whether or not the targets are met.""")
                       help="busy: for each rate, ten times as many alone (%(default)s)")
     made.add_argument("--turns", type=int, default=60, help="unchanged: of each cluster (%(default)s)")
     made.add_argument("--tables", type=int, default=1000, help="tables: how many (%(default)s)")
+    made.add_argument("--documents", type=int, default=1_000_000, help="search: how many (%(default)s)")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)
     options.what = options.what or [speed]

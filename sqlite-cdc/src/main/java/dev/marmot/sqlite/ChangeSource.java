@@ -1,6 +1,7 @@
 package dev.marmot.sqlite;
 
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * What an application commits to its file, for whoever sends it. Belongs to the origin's thread.
@@ -17,6 +18,9 @@ public interface ChangeSource {
    * rows that it affected. Nothing is captured until then. Cheap when there is no change.
    */
   default void captureSchemaChange() {}
+
+  /** Rows of full-text and R-Tree tables are captured only while all nodes can apply them. */
+  default void sendDocumentsIf(BooleanSupplier allowed) {}
 
   /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows

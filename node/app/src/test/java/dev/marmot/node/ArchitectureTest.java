@@ -149,7 +149,7 @@ class ArchitectureTest {
 
   /** Closing any descriptor of a database file drops SQLite's locks on it. */
   @Test
-  void sqlite_opensFilesItselfInThreeClassesAtMost() {
+  void sqlite_opensFilesItselfInFourClassesAtMost() {
     classes()
         .that()
         .resideInAPackage("dev.marmot.sqlite..")
@@ -174,8 +174,7 @@ class ArchitectureTest {
                             .anyMatch(d -> d.getTargetClass().isEquivalentTo(FileChannel.class)))
                 .map(JavaClass::getSimpleName))
         .as(
-            "the WAL is forced to disk, a file beside the database is locked, and a database that"
-                + " is given up is left to others")
-        .isSubsetOf("WalSync", "DatabaseLock", "FormerLog");
+            "the WAL is forced to disk and read, a file beside the database is locked, and a database that is given up is left to others")
+        .isSubsetOf("WalSync", "WalFrames", "DatabaseLock", "FormerLog");
   }
 }

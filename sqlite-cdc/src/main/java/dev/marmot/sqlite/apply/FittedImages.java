@@ -1,11 +1,14 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.search.SearchIndex;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +41,20 @@ final class FittedImages {
       fits =
           new PerShape<>(
               shape ->
-                  ImageFit.of(
-                      shape, present, tracker.ordered(), name -> tracker.tables().shape(name)));
+                  isDocument(shape, present)
+                      ? ImageFit.UNCHANGED
+                      : ImageFit.of(
+                          shape, present, tracker.ordered(), name -> tracker.tables().shape(name)));
     }
     return fits.of(image.shape());
+  }
+
+  /** A table of documents never changes. One that this node cannot write rejects its rows. */
+  private boolean isDocument(TableShape shape, FileSchema present) {
+    long identity = NameIds.table(shape);
+    return tracker.tables().schema().documents().values().stream()
+            .anyMatch(table -> table.identity() == identity)
+        || SearchIndex.all(present).stream()
+            .anyMatch(index -> index.isWrittenDirectly() && index.identity() == identity);
   }
 }

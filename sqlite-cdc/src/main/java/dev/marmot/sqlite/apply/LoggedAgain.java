@@ -4,12 +4,15 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Rows that the present transaction changes in this file only, so that they must be sent. Confined
@@ -19,6 +22,7 @@ final class LoggedAgain {
   private final SchemaTracker<?> tracker;
   private final List<Row> rows = new ArrayList<>();
 
+  private final Set<Row> documents = new HashSet<>();
   private boolean sends = true;
 
   private record Row(TableSchema table, List<SqliteValue> key, boolean resent) {}
@@ -29,6 +33,7 @@ final class LoggedAgain {
 
   void begin() {
     rows.clear();
+    documents.clear();
   }
 
   void add(TableSchema table, List<SqliteValue> key) {
@@ -38,6 +43,17 @@ final class LoggedAgain {
   /** The same for a row that loses against every write it has not seen. */
   void resend(TableSchema table, List<SqliteValue> key) {
     rows.add(new Row(table, key, true));
+  }
+
+  /** Whether the application has changed a document that capture has not found; adds it if so. */
+  boolean addIfChanged(DocumentHashes hashes, long rowid) throws SQLException {
+    Row row = new Row(hashes.table(), List.of(new SqliteValue.Int(rowid)), false);
+    if (sends && hashes.isChanged(rowid)) {
+      hashes.note(rowid, false);
+      documents.add(row);
+      rows.add(row);
+    }
+    return documents.contains(row);
   }
 
   boolean hasRowsOf(TableSchema table) {

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +35,26 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
     if (keeps(SchemaRule.DISPLACED_ROWS_ARE_DELETED)) {
       in.side().again().displaced(table(), key);
     }
+  }
+
+  /** Whether it is a document that the application has changed and capture has not found yet. */
+  boolean logChangedDocument() {
+    DocumentHashes hashes = row.table().documents().orElseThrow();
+    return key.get(0) instanceof SqliteValue.Int rowid
+        && in.open()
+            .get("compare a document", () -> in.side().again().addIfChanged(hashes, rowid.value()));
+  }
+
+  /**
+   * An inherited document may be nowhere else, so it gives way as a row that waits to be resent.
+   */
+  Optional<ReplicaRow> overrideInherited() {
+    DocumentHashes hashes = row.table().documents().orElseThrow();
+    boolean inherited =
+        in.side().again().sends()
+            && key.get(0) instanceof SqliteValue.Int rowid
+            && in.open().get("compare a document", () -> hashes.isInherited(rowid.value()));
+    return inherited ? Optional.of(row) : Optional.empty();
   }
 
   /** The stored row, unless it is too large to be read. */

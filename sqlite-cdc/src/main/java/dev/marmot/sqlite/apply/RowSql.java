@@ -51,7 +51,9 @@ final class RowSql {
     // OR ABORT: a conflict clause in the schema could drop the row silently, see
     // docs/internals/sqlite.md#conflict-clauses-in-the-schema.
     // The alias: a table may itself be called "excluded".
-    return "INSERT OR ABORT INTO main."
+    // A virtual table knows no upsert.
+    return (table.shadow().isPresent() ? "REPLACE" : "INSERT OR ABORT")
+        + " INTO main."
         + Sql.quote(table.name())
         + " AS __marmot_row("
         + quoteAll(columns)
@@ -77,6 +79,9 @@ final class RowSql {
    * @param columns those of the key, then those that the image gives
    */
   static String upsert(TableSchema table, List<String> columns, int rows, Parameters parameters) {
+    if (table.shadow().isPresent()) {
+      return insert(table, columns, rows, parameters);
+    }
     boolean rowid = table.keyKind() == KeyKind.ROWID || table.keyKind() == KeyKind.ROWID_ALIAS;
     // A key that is equal need not be identical ('A' and 'a', 1 and 1.0), so it is set, too.
     List<String> set = rowid && columns.size() > 1 ? columns.subList(1, columns.size()) : columns;

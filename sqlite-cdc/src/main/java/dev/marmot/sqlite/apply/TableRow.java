@@ -63,12 +63,20 @@ final class TableRow extends SqliteRow {
 
   @Override
   public OptionalLong pending() {
+    if (isUnloggedDocument()) {
+      return OptionalLong.of(Long.MAX_VALUE); // the commit logs it
+    }
     if (in.side().pending().areNone()) {
       return OptionalLong.empty();
     }
     return open.get(
         "read the pending keys",
         () -> in.side().pending().newestSeq(table.schema().id(), key().canonical()));
+  }
+
+  private boolean isUnloggedDocument() {
+    return table.documents().isPresent()
+        && repairs().map(RowRepairs::logChangedDocument).orElse(false);
   }
 
   @Override
@@ -258,7 +266,12 @@ final class TableRow extends SqliteRow {
 
   @Override
   public Optional<ReplicaRow> overrideResend(long covered) {
-    return pending().isEmpty()
+    if (pending().isEmpty()) {
+      return table.documents().isEmpty()
+          ? Optional.empty()
+          : repairs().flatMap(RowRepairs::overrideInherited);
+    }
+    return isUnloggedDocument()
         ? Optional.empty()
         : repairs().flatMap(repairs -> repairs.overrideResend(fit, covered));
   }

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
+import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -45,6 +46,7 @@ public final class TableWriter implements AutoCloseable {
   private final boolean writtenLast;
   private final int together;
   private final TriggerSuspension triggers;
+  private final Optional<DocumentHashes> documents;
 
   /**
    * @param mostBytes stored rows with more bytes are not read
@@ -71,8 +73,9 @@ public final class TableWriter implements AutoCloseable {
     this.replaces = replaces(schema.userTriggers());
     this.writtenLast = schema.readsOthers();
     this.triggers = triggers;
+    this.documents = DocumentHashes.of(connection, schema);
     this.together =
-        schema.userTriggers().isEmpty() && !hasIndexes(connection, schema)
+        schema.userTriggers().isEmpty() && documents.isEmpty() && !hasIndexes(connection, schema)
             ? NeighbourRows.together(1 + schema.columns().size())
             : 1;
   }
@@ -105,7 +108,7 @@ public final class TableWriter implements AutoCloseable {
 
   /** Whether rows cannot be updated one by one: others may hold the values that they get. */
   public boolean replacesRows() {
-    return replaces || !schema.uniqueIndexes().isEmpty();
+    return replaces || documents.isPresent() || !schema.uniqueIndexes().isEmpty();
   }
 
   /** Whether triggers that run here read other tables, which are to be written first. */
@@ -115,6 +118,11 @@ public final class TableWriter implements AutoCloseable {
 
   public CanonicalKey keys() {
     return keys;
+  }
+
+  /** Present for a full-text or R-Tree table. */
+  public Optional<DocumentHashes> documents() {
+    return documents;
   }
 
   public UniqueColumns unique() {
@@ -186,9 +194,14 @@ public final class TableWriter implements AutoCloseable {
   }
 
   private int update(CastQuery query, List<SqliteValue> values) throws SQLException {
-    return schema.userTriggers().isEmpty()
-        ? query.bind(values).update()
-        : triggers.write(schema, () -> query.bind(values).update());
+    int changed =
+        schema.userTriggers().isEmpty()
+            ? query.bind(values).update()
+            : triggers.write(schema, () -> query.bind(values).update());
+    if (documents.isPresent() && values.get(0) instanceof SqliteValue.Int rowid) {
+      documents.get().note(rowid.value(), false);
+    }
+    return changed;
   }
 
   /**
@@ -321,6 +334,9 @@ public final class TableWriter implements AutoCloseable {
     move.close();
     references.close();
     unique.close();
+    if (documents.isPresent()) {
+      documents.get().close();
+    }
     for (Upsert upsert : upserts.all()) {
       upsert.query.close();
       upsert.several.close();

@@ -244,7 +244,8 @@ public final class WriteSide implements AutoCloseable {
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
-      if (tracker.current() && (later || locks >= MOST_LOCKS || !isLong())) {
+      boolean isShort = newest - pending.readUpTo(applied) <= MOST_ROWS_UNDER_LOCK;
+      if (tracker.current() && (later || locks >= MOST_LOCKS || isShort)) {
         break;
       }
       Waiting.undo(connection);
@@ -298,19 +299,18 @@ public final class WriteSide implements AutoCloseable {
   }
 
   private void checkSetBack(ReplicaState state) throws SQLException {
-    boolean as = false;
     try {
       setBack.run(state, newest, seqFloor);
-      as = true;
-    } finally {
-      if (!as) {
-        rollback();
-      }
+    } catch (SQLException | RuntimeException e) {
+      rollback();
+      throw e;
     }
   }
 
-  private boolean isLong() {
-    return newest - pending.readUpTo(applied) > MOST_ROWS_UNDER_LOCK;
+  /** What the transaction has logged before it wrote any row is pending, and stays in the log. */
+  public void readLog() throws SQLException {
+    newest = newestSeq.number(0);
+    pending.readTail(tracker.changeLog(), tracker.tables(), applied);
   }
 
   /** Reads a long tail of the log while everybody may write. */

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.document.HashTable;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -295,6 +296,7 @@ public final class BookkeepingMemory {
         seen(ChangeLog.newest(connection));
         statement.execute("DROP TABLE main.__marmot_change_log");
       }
+      HashTable.invalidate(connection);
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.bookkeeping;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -49,6 +50,7 @@ final class LogRefill {
         Statements.execute(connection, HookSql.logAllKeys(table));
       }
     }
+    HashTable.invalidate(connection);
     long newest = ChangeLog.newest(connection);
     return new LogRow(newest, ChangeLog.mark(connection, newest));
   }

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.Hooks.Installed;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -193,6 +194,10 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     while (true) {
       try {
         Installed installed = hooks.install(connection, replicating, seqFloor);
+        if (HashTable.isMissing(connection, installed.schema())) {
+          HashTable.create(connection);
+          installed = hooks.read(connection);
+        }
         if (installed.changed()) {
           log.atInfo()
               .addKeyValue("tables", installed.hooked().size())

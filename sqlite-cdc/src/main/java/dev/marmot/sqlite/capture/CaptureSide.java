@@ -15,7 +15,9 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CaptureTable.Changed;
 import dev.marmot.sqlite.codec.Slicer;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
+import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptAway;
 import dev.marmot.sqlite.search.IndexCapture;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * The capture connection: reads the log's tail and the rows behind it in one read transaction.
@@ -45,6 +48,8 @@ public final class CaptureSide implements AutoCloseable {
   private final KeptAway keptAway;
   private final Query base;
   private final IndexCapture indexes;
+  private final DocumentWatch documents;
+  private final WalRowids wal;
   private final Query uncertain;
   private final OutgoingSchema schema;
   private final SetBackCheck setBack;
@@ -57,11 +62,16 @@ public final class CaptureSide implements AutoCloseable {
   private final Map<String, Long> keysWithNull = new ConcurrentHashMap<>();
   private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
   private volatile long seqFloor;
+  private volatile BooleanSupplier sendsDocuments = () -> false;
   private long newestVersion = -1;
   private long newest;
 
   private CaptureSide(
-      Connection connection, Hooks hooks, BookkeepingMemory memory, StoreOptions options)
+      Connection connection,
+      Hooks hooks,
+      BookkeepingMemory memory,
+      WalRowids wal,
+      StoreOptions options)
       throws SQLException {
     this.connection = connection;
     this.memory = memory;
@@ -79,6 +89,8 @@ public final class CaptureSide implements AutoCloseable {
     this.schema = new OutgoingSchema(connection);
     this.heldBack = HeldBack.open(connection, options.clock());
     this.indexes = new IndexCapture(connection);
+    this.wal = wal;
+    this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
     this.keptAway = new KeptAway(connection);
     this.newestSeq = new Query(connection, "SELECT max(seq) FROM main.__marmot_change_log");
     this.mark = ChangeLog.mark(connection);
@@ -88,9 +100,13 @@ public final class CaptureSide implements AutoCloseable {
   }
 
   public static CaptureSide open(
-      Connection connection, Hooks hooks, BookkeepingMemory memory, StoreOptions options)
+      Connection connection,
+      Hooks hooks,
+      BookkeepingMemory memory,
+      WalRowids wal,
+      StoreOptions options)
       throws SQLException {
-    return new CaptureSide(connection, hooks, memory, options);
+    return new CaptureSide(connection, hooks, memory, wal, options);
   }
 
   /**
@@ -103,6 +119,16 @@ public final class CaptureSide implements AutoCloseable {
   /** Changes by table whose key is too large to be kept, so that they cannot travel. */
   public Map<String, Long> largeKeys() {
     return Map.copyOf(largeKeys);
+  }
+
+  /** Thread-safe. */
+  public void sendDocumentsIf(BooleanSupplier allowed) {
+    sendsDocuments = allowed;
+  }
+
+  /** Whether all nodes can apply the rows of full-text and R-Tree tables. Thread-safe. */
+  public boolean sendsDocuments() {
+    return sendsDocuments.getAsBoolean();
   }
 
   /** How many rows are too large to be sent. Thread-safe. */
@@ -122,10 +148,14 @@ public final class CaptureSide implements AutoCloseable {
    * @param version another one after each commit: with the last one nothing has to be read
    */
   public long newestSeq(long version) throws SQLException {
-    if (version != newestVersion) {
+    if (version != newestVersion || documents.isDue()) {
 
       if (!tracker.current()) {
         tracker.refresh(seqFloor);
+      }
+      if (documents.isNeeded()) {
+        beginLogged();
+        end.update();
       }
       newest = newestSeq.number(0);
       newestVersion = version;
@@ -145,16 +175,8 @@ public final class CaptureSide implements AutoCloseable {
 
   private Optional<CapturedChanges> readConsistently(
       long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
-    begin.update();
-    boolean reading = true;
+    beginLogged();
     try {
-      while (!tracker.current()) {
-        end.update();
-        reading = false;
-        tracker.refresh(seqFloor);
-        begin.update();
-        reading = true;
-      }
       return tracker.isKnown()
           ? read(
               afterSeq,
@@ -162,8 +184,31 @@ public final class CaptureSide implements AutoCloseable {
               state)
           : Optional.empty();
     } finally {
-      if (reading) {
-        end.update();
+      end.update();
+    }
+  }
+
+  /** Begins a read transaction in which the change log names every changed row and document. */
+  private void beginLogged() throws SQLException {
+    boolean begun = false;
+    try {
+      documents.prepare();
+      while (!begun) {
+        begin.update();
+        if (!tracker.current()) {
+          end.update();
+          tracker.refresh(seqFloor);
+          documents.prepare();
+        } else if (documents.findsChanged()) {
+          end.update();
+          documents.log();
+        } else {
+          begun = true;
+        }
+      }
+    } finally {
+      if (!begun) {
+        Waiting.undo(connection);
       }
     }
   }
@@ -281,8 +326,10 @@ public final class CaptureSide implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    heldBack.close();
-    connection.close();
+    try (connection;
+        wal) {
+      heldBack.close();
+    }
   }
 
   /** The changed keys of the log's tail, each once, by the newest change. */

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -13,6 +14,7 @@ import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What the capture does with one table. Confined to the origin thread. */
@@ -22,6 +24,7 @@ final class CaptureTable implements AutoCloseable {
   private final CanonicalKey keys;
   private final RowReader reader;
   private final int cost;
+  private final Optional<DocumentHashes> documents;
 
   CaptureTable(Connection connection, TableSchema schema, String encoding, long maxRowBytes)
       throws SQLException {
@@ -30,6 +33,7 @@ final class CaptureTable implements AutoCloseable {
     this.keys = new CanonicalKey(schema, encoding);
     this.reader = new RowReader(connection, schema, maxRowBytes);
     this.cost = 1 + indexes(connection, schema.name());
+    this.documents = DocumentHashes.of(connection, schema);
   }
 
   /** Secondary indexes, those that are UNIQUE excepted. */
@@ -66,6 +70,10 @@ final class CaptureTable implements AutoCloseable {
     return keys.keyHash(key.canonical());
   }
 
+  Optional<DocumentHashes> documents() {
+    return documents;
+  }
+
   RowReader reader() {
     return reader;
   }
@@ -98,6 +106,9 @@ final class CaptureTable implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     reader.close();
+    if (documents.isPresent()) {
+      documents.get().close();
+    }
   }
 
   /**

@@ -83,7 +83,7 @@ public final class HeldBack implements AutoCloseable {
   public static List<HeldBackRow> list(Connection connection, DatabaseSchema schema)
       throws SQLException {
     Map<Long, TableSchema> tables = new HashMap<>();
-    schema.tables().values().forEach(table -> tables.put(table.id(), table));
+    schema.all().forEach(table -> tables.put(table.id(), table));
     List<HeldBackRow> rows = new ArrayList<>();
     try (ChangeLog log = ChangeLog.open(connection, schema);
         Query query =
@@ -111,7 +111,7 @@ public final class HeldBack implements AutoCloseable {
   public static Set<Long> keyHashes(Connection connection, DatabaseSchema schema)
       throws SQLException {
     Map<Long, Long> identities = new HashMap<>();
-    schema.tables().values().forEach(table -> identities.put(table.id(), table.identity()));
+    schema.all().forEach(table -> identities.put(table.id(), table.identity()));
     Set<Long> hashes = new HashSet<>();
     try (Query query =
         new Query(

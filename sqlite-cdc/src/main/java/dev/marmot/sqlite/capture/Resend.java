@@ -32,7 +32,7 @@ public final class Resend {
       Connection connection, DatabaseSchema schema, List<RowImage> rows, boolean repair)
       throws SQLException {
     int logged = 0;
-    for (TableSchema table : schema.tables().values()) {
+    for (TableSchema table : schema.all()) {
       if (table.id() > 0) {
         logged += log(connection, table, schema.encoding(), rows, repair);
       }

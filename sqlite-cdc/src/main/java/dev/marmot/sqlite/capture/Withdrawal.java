@@ -29,7 +29,7 @@ public final class Withdrawal {
   public static void log(Connection connection, DatabaseSchema schema, Set<Long> keyHashes)
       throws SQLException {
     Map<Long, TableSchema> tables = new HashMap<>();
-    schema.tables().values().forEach(table -> tables.put(table.id(), table));
+    schema.all().forEach(table -> tables.put(table.id(), table));
     List<Long> chosen = new ArrayList<>();
     try (Query rows =
             new Query(

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The digests of a file's search indexes, to compare nodes by. Pure functions of a connection. */
 final class IndexHashes {
@@ -32,8 +33,8 @@ final class IndexHashes {
       Optional<String> problem =
           index.isLocal(connection)
               ? Optional.of("it indexes a table that is not replicated")
-              : index.sources().stream()
-                  .map(MigratedTable::name)
+              : Stream.concat(
+                      index.sources().stream().map(MigratedTable::name), Stream.of(index.name()))
                   .filter(table -> undecided.contains(Sql.fold(table)))
                   .findFirst()
                   .map(table -> "rows of table " + table + " are not yet replicated");

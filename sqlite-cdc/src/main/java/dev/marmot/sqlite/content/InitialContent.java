@@ -108,7 +108,7 @@ public final class InitialContent implements AutoCloseable {
   private List<TableContent> read(Connection from) throws SQLException {
     try (from) {
       List<TableContent> tables = new ArrayList<>();
-      Collection<TableSchema> all = new SchemaReader(excluded).read(from).tables().values();
+      Collection<TableSchema> all = new SchemaReader(excluded).read(from).all();
       for (TableSchema table : all) {
         progress.accept(
             "table %s, %d of %d".formatted(table.name(), tables.size() + 1, all.size()));

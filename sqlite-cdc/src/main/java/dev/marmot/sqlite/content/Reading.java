@@ -9,6 +9,9 @@ import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.document.DocumentHashes;
+import dev.marmot.sqlite.document.HashTable;
+import dev.marmot.sqlite.document.RowidRanges;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.kept.ParkedRows;
 import dev.marmot.sqlite.schema.CanonicalKey;
@@ -25,6 +28,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +38,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 
 /**
  * The file as it was at one moment, while everybody goes on writing: to hash and read what the
@@ -54,17 +59,27 @@ public final class Reading implements AutoCloseable {
   private final ReplicaState state;
   private final DatabaseSchema schema;
   private final TablePatterns excluded;
+  private final List<TableSchema> tables;
   private final Set<String> undecidedTables = new HashSet<>();
 
   private Reading(
-      Connection connection, ReplicaState state, DatabaseSchema schema, TablePatterns excluded) {
+      Connection connection,
+      ReplicaState state,
+      DatabaseSchema schema,
+      TablePatterns excluded,
+      boolean documents) {
     this.excluded = excluded;
+    this.tables = documents ? schema.all() : List.copyOf(schema.tables().values());
     this.connection = connection;
     this.state = state;
     this.schema = schema;
   }
 
-  public static Reading open(Path database, TablePatterns excluded) throws SQLException {
+  /**
+   * @param documents whether the rows of full-text and R-Tree tables replicate
+   */
+  public static Reading open(Path database, TablePatterns excluded, boolean documents)
+      throws SQLException {
     Connection connection = new DatabaseFile(database, LOCK_WAIT).connectReadOnly();
     boolean done = false;
     try (Statement statement = connection.createStatement()) {
@@ -74,7 +89,8 @@ public final class Reading implements AutoCloseable {
               connection,
               Bookkeeping.load(connection),
               new SchemaReader(excluded).read(connection),
-              excluded);
+              excluded,
+              documents && HashTable.exists(connection));
       done = true;
       return reading;
     } finally {
@@ -107,9 +123,16 @@ public final class Reading implements AutoCloseable {
   private void addPending(Set<Long> hashes) throws SQLException {
     Map<Long, TableSchema> byId = new HashMap<>();
     Map<Long, CanonicalKey> keys = new HashMap<>();
-    for (TableSchema table : schema.tables().values()) {
+    for (TableSchema table : tables) {
       byId.put(table.id(), table);
       keys.put(table.id(), keys(table));
+      if (table.shadow().isPresent()) {
+        try (DocumentHashes documents = new DocumentHashes(connection, table)) {
+          CanonicalKey key = keys(table);
+          LongStream.of(documents.changed(RowidRanges.all()))
+              .forEach(rowid -> hashes.add(key.keyHash(CanonicalKey.ofRowid(rowid))));
+        }
+      }
     }
     try (ChangeLog log = ChangeLog.open(connection, schema)) {
       ChangeLog.Visitor visitor =
@@ -144,7 +167,7 @@ public final class Reading implements AutoCloseable {
           Map<String, TableHash> hashes = new HashMap<>();
           hashedRows.set(0);
           allRows = count();
-          for (TableSchema table : schema.tables().values()) {
+          for (TableSchema table : tables) {
             // Without hooks nobody knows yet what of it is pending.
             if (table.id() > 0) {
               hashes.put(Sql.fold(table.name()), hash(table, without));
@@ -163,7 +186,7 @@ public final class Reading implements AutoCloseable {
 
   private long count() throws SQLException {
     long rows = 0;
-    for (TableSchema table : schema.tables().values()) {
+    for (TableSchema table : tables) {
       rows += Statements.number(connection, "SELECT count(*) FROM main." + Sql.quote(table.name()));
     }
     return rows;
@@ -217,7 +240,7 @@ public final class Reading implements AutoCloseable {
         get(
             "read table " + table,
             () -> {
-              for (TableSchema known : schema.tables().values()) {
+              for (TableSchema known : tables) {
                 if (Sql.fold(known.name()).equals(Sql.fold(table))) {
                   each(
                       known,
@@ -234,7 +257,7 @@ public final class Reading implements AutoCloseable {
 
   /** Hash of a row of this file, to compare it with another node's. */
   public String hash(RowImage image) {
-    for (TableSchema table : schema.tables().values()) {
+    for (TableSchema table : tables) {
       if (table.shape().equals(image.shape())) {
         return new RowHash(table).of(image.key(), image.values()).toString();
       }
@@ -261,12 +284,13 @@ public final class Reading implements AutoCloseable {
     CanonicalKey keys = keys(table);
     Set<Long> parked = new HashSet<>();
     parked(table, image -> parked.add(image.keyHash()));
+    long[] inherited = inherited(table);
     try (TableScan scan = new TableScan(connection, table)) {
       scan.forEach(
           (stored, rowHash) -> {
             if (!stored.key().contains(SqliteValue.Null.NULL)) {
               long hash = keys.keyHash(keys.encode(stored.key()));
-              if (!parked.contains(hash)) {
+              if (!parked.contains(hash) && !isAmong(inherited, stored)) {
                 visitor.accept(stored.image(table.shape(), hash), rowHash);
               }
             }
@@ -274,6 +298,21 @@ public final class Reading implements AutoCloseable {
     }
     RowHash rowHash = new RowHash(table);
     parked(table, image -> visitor.accept(image, rowHash.of(image.key(), image.values())));
+  }
+
+  /** They are not in the order log, and no repair may take their absence elsewhere for a delete. */
+  private long[] inherited(TableSchema table) throws SQLException {
+    if (table.shadow().isEmpty()) {
+      return new long[0];
+    }
+    try (DocumentHashes documents = new DocumentHashes(connection, table)) {
+      return documents.inherited();
+    }
+  }
+
+  private static boolean isAmong(long[] rowids, StoredRow row) {
+    return row.key().get(0) instanceof SqliteValue.Int rowid
+        && Arrays.binarySearch(rowids, rowid.value()) >= 0;
   }
 
   /** Rows of the order log that are out of the table only for now. */

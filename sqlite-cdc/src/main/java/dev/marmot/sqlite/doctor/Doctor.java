@@ -9,6 +9,7 @@ import dev.marmot.sqlite.ddl.capture.TriedScript;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -77,14 +78,14 @@ public final class Doctor {
       DatabaseSchema schema = new SchemaReader(excluded, keepBoth).read(connection);
       new TableCheck(connection, schema, findings).run();
       ToolCheck.run(connection, schema, findings);
-      if (schema.tables().isEmpty()) {
+      if (schema.all().isEmpty()) {
         findings.problem(
             "file", "no table of it replicates", "create the application's tables first");
       }
       FileCheck.application(findings);
       return new Report(
           check.facts(),
-          schema.tables().keySet().stream().sorted().toList(),
+          schema.all().stream().map(TableSchema::name).sorted().toList(),
           findings.worstFirst());
     } catch (SQLException e) {
       throw new DatabaseFileException(

@@ -24,9 +24,13 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
   private static final Map<Topic, String> LOSSES =
       Map.of(
           Topic.COLLIDING_KEY,
-              "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost; declare it AUTOINCREMENT",
-          Topic.NUMBERED, "concurrent inserts can take the same next number; a row is lost",
-          Topic.COUNTER, "concurrent writes lose counts that a trigger keeps");
+          "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost; declare it AUTOINCREMENT",
+          Topic.DOCUMENTS,
+          "concurrent inserts get the same rowid unless the application gives distinct ones; a row is lost",
+          Topic.NUMBERED,
+          "concurrent inserts can take the same next number; a row is lost",
+          Topic.COUNTER,
+          "concurrent writes lose counts that a trigger keeps");
 
   public FileVerdict {
     options = List.copyOf(options);

@@ -39,6 +39,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     NUMBERED,
     /** A key that SQLite counts up on each node alike. */
     COLLIDING_KEY,
+    /** A full-text or R-Tree table, whose rowids may be counted up in the same way. */
+    DOCUMENTS,
     /** A trigger that counts. */
     COUNTER,
     /** Another tool that needs a setting. */

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Looks at the tables one by one. Confined to one thread. */
@@ -43,6 +44,13 @@ final class TableCheck {
   void run() throws SQLException {
     schema.unsupported().forEach(table -> findings.refusal(table.table(), table.reason()));
     boolean refusesVersions = VersionPolicy.refusesByDefault(connection);
+    for (String table : new TreeSet<>(schema.documents().keySet())) {
+      findings.warning(
+          Topic.DOCUMENTS,
+          "table " + table,
+          "its rows replicate by rowid: where nodes insert the same rowid at the same time, one of the two rows goes to the conflict log",
+          "write it on one node, or give each row the key of an AUTOINCREMENT table as its rowid");
+    }
     Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
     for (TableSchema table :
         schema.tables().values().stream()

@@ -23,8 +23,8 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -131,7 +131,8 @@ public final class MirrorReader implements AutoCloseable {
           DatabaseSchema schema =
               IdentifiedTables.of(options.schemaReader().read(connection), known);
           cutter.schema(List.of(), FileSchema.EMPTY, known);
-          for (TableSchema table : new TreeMap<>(schema.tables()).values()) {
+          for (TableSchema table :
+              schema.all().stream().sorted(Comparator.comparing(TableSchema::name)).toList()) {
             if (wanted.test(table.name())) {
               scan(table, new CanonicalKey(table, schema.encoding()), cutter);
             }

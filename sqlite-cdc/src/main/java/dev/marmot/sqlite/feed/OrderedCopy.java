@@ -3,6 +3,7 @@ package dev.marmot.sqlite.feed;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.bookkeeping.FirstHashes;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Statements;
@@ -26,6 +27,7 @@ record OrderedCopy(WriteSide side, StagedStore store) {
   static OrderedCopy on(Connection connection, StoreOptions options) throws SQLException {
     Hooks hooks = new Hooks(options.schemaReader(), () -> {}, options.gaps());
     Bookkeeping.create(connection, new SecureRandom()); // an older version made fewer tables
+    FirstHashes.take(connection, options, true);
     var unused = hooks.install(connection, true, 0);
     // Only Marmot changes this file, so the application's schema is still the one that is known.
     Statements.execute(

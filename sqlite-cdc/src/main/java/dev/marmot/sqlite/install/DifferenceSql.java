@@ -159,7 +159,11 @@ final class DifferenceSql {
 
   /** The difference of one key is none any more. */
   String forget(Parameters parameters) {
-    return "DELETE FROM " + both.difference + " AS d WHERE " + both.isKey("d", parameters);
+    return forgetWhere(both.isKey("d", parameters));
+  }
+
+  String forgetWhere(String condition) {
+    return "DELETE FROM " + both.difference + " AS d WHERE " + condition;
   }
 
   /** Keys of some differences. */

@@ -58,7 +58,7 @@ final class Differences implements AutoCloseable {
     this.reading = reading;
     this.snapshotSchema = snapshotSchema;
     this.excluded = excluded;
-    snapshotSchema.tables().values().forEach(t -> snapshotTables.put(Sql.fold(t.name()), t));
+    snapshotSchema.all().forEach(t -> snapshotTables.put(Sql.fold(t.name()), t));
   }
 
   /** Attaches the snapshot; outside a transaction. */
@@ -111,7 +111,7 @@ final class Differences implements AutoCloseable {
     Statements.execute(connection, "BEGIN");
     boolean done = false;
     try {
-      for (TableSchema theirs : snapshotSchema.tables().values()) {
+      for (TableSchema theirs : snapshotSchema.all()) {
         find(theirs, side);
       }
       Statements.execute(
@@ -136,6 +136,9 @@ final class Differences implements AutoCloseable {
 
   private void find(TableSchema theirs, WriteSide side) throws SQLException {
     TableWriter table = side.tables().named(theirs.name());
+    if (theirs.shadow().isPresent() && (table == null || table.schema().id() != theirs.id())) {
+      return; // this node cannot write it, and says so
+    }
     if (table != null && DifferenceSql.fits(table.schema(), theirs)) {
       TableDifference difference =
           new TableDifference(connection, table, theirs, side.triggers(), tables.size());
@@ -200,6 +203,14 @@ final class Differences implements AutoCloseable {
       }
       return added;
     }
+  }
+
+  /** Whether the rows of the file are not those of its position. */
+  boolean mustInstall() throws SQLException {
+    return Statements.number(
+            connection,
+            "SELECT count(*) FROM main.__marmot_meta WHERE key='" + Adoption.MUST_INSTALL + "'")
+        > 0;
   }
 
   /** Whatever the file lacked, it has now. */

@@ -39,6 +39,7 @@ public final class SqliteInstall implements InstallTransaction {
   private final RefusedRows refused;
   private final FittingSnapshot snapshot;
   private final WriterHistory history;
+  private final InstalledDocuments documents;
   private List<IndexState> indexes = List.of();
   private boolean attached = true;
   private long covered;
@@ -47,8 +48,10 @@ public final class SqliteInstall implements InstallTransaction {
       WriteSide side,
       FittingSnapshot snapshot,
       SqliteTransaction transaction,
-      Differences differences) {
+      Differences differences,
+      InstalledDocuments documents) {
     this.side = side;
+    this.documents = documents;
     this.snapshot = snapshot;
     this.transaction = transaction;
     this.differences = differences;
@@ -67,7 +70,8 @@ public final class SqliteInstall implements InstallTransaction {
       FittingSnapshot snapshot,
       StoreOptions options,
       ReplicaState state,
-      Consumer<ReplicaState> publish)
+      Consumer<ReplicaState> publish,
+      boolean sendsDocuments)
       throws SQLException {
     Differences differences =
         Differences.open(side.connection(), snapshot.file(), options.excluded());
@@ -77,12 +81,15 @@ public final class SqliteInstall implements InstallTransaction {
         side.refresh();
         DatabaseSchema schema = side.tables().schema();
         differences.find(side);
+        InstalledDocuments documents = new InstalledDocuments(side, differences);
         List<IndexState> indexes = inspectIndexes(side, differences);
         SqliteTransaction transaction = new SqliteTransaction(side, state, publish);
         transaction.begin();
         if (side.tables().schema().equals(schema)) {
+          transaction.run("compare the documents", () -> documents.keepChanged(sendsDocuments));
           done = true;
-          SqliteInstall install = new SqliteInstall(side, snapshot, transaction, differences);
+          SqliteInstall install =
+              new SqliteInstall(side, snapshot, transaction, differences, documents);
           install.indexes = indexes;
           return install;
         }
@@ -168,6 +175,7 @@ public final class SqliteInstall implements InstallTransaction {
           for (TableDifference table : tables) {
             replace(table, park);
           }
+          documents.noteWritten();
           for (TableSchema table : differences.lacking()) {
             refused.holdAll(table);
           }
@@ -185,6 +193,7 @@ public final class SqliteInstall implements InstallTransaction {
     }
     side.triggers().suspend(table.schema());
     pending.keepOut(difference, table, park);
+    documents.keepReplaced(difference, table);
     difference.apply((key, reason) -> refused.hold(difference, table, key, reason));
   }
 

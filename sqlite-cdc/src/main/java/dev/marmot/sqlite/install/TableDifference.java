@@ -13,6 +13,7 @@ import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * How one table of the live file differs from the snapshot's: keys in a TEMP table, so that memory
@@ -94,6 +95,20 @@ final class TableDifference implements AutoCloseable {
   /** The row under this key stays as it is. */
   void forget(List<SqliteValue> key) throws SQLException {
     forget.bind(key).update();
+  }
+
+  /** The same for the rows that meet a condition on {@code d.k0}. */
+  void forgetWhere(String condition) throws SQLException {
+    Statements.execute(connection, sql.forgetWhere(condition));
+  }
+
+  /** The keys of the rows that differ, where they are rowids. */
+  long[] rowids() throws SQLException {
+    LongStream.Builder rowids = LongStream.builder();
+    try (Query keys = new Query(connection, sql.keys("1"))) {
+      keys.forEach(row -> rowids.add(row.number(0)));
+    }
+    return rowids.build().toArray();
   }
 
   /** The live table has no row under this rowid any more, which is its key. */

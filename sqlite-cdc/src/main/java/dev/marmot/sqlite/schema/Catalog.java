@@ -118,6 +118,13 @@ final class Catalog {
     return triggersOn(table).stream().filter(e -> !Sql.isOwn(e.name())).toList();
   }
 
+  /** Whether a trigger on a table writes this one. A trigger on a view only stands for a write. */
+  boolean isWrittenByTrigger(String table) {
+    return userTables.stream()
+        .flatMap(on -> userTriggers(on).stream())
+        .anyMatch(trigger -> TriggerSql.parse(trigger.sql()).writes().contains(Sql.fold(table)));
+  }
+
   /** The CREATE INDEX text; empty for an index of a constraint. */
   Optional<String> indexSql(String index) {
     return Optional.ofNullable(indexSql.get(Sql.fold(index))).filter(sql -> !sql.isEmpty());

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.schema;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Everything that Marmot knows of a file's schema at one {@code PRAGMA schema_version}. Immutable.
@@ -9,13 +10,24 @@ import java.util.Map;
  * @param version the file's schema cookie
  * @param encoding {@code PRAGMA encoding}
  * @param tables replicated tables by name as declared (SQLite compares names without ASCII case)
+ * @param documents replicated full-text and R-Tree tables, which have no triggers, in the same way
  * @param refused tables that are not replicated, with the reason and the way out
  */
 public record DatabaseSchema(
-    long version, String encoding, Map<String, TableSchema> tables, List<RefusedTable> refused) {
+    long version,
+    String encoding,
+    Map<String, TableSchema> tables,
+    Map<String, TableSchema> documents,
+    List<RefusedTable> refused) {
   public DatabaseSchema {
     tables = Map.copyOf(tables);
+    documents = Map.copyOf(documents);
     refused = List.copyOf(refused);
+  }
+
+  /** All tables whose rows replicate. */
+  public List<TableSchema> all() {
+    return Stream.concat(tables.values().stream(), documents.values().stream()).toList();
   }
 
   /** The refused tables that the operator should hear of: all but {@link LockTables}. */

@@ -95,13 +95,14 @@ public final class SchemaReader {
     }
     ForeignKeys.read(connection, catalog)
         .link(tables, Set.copyOf(Autoincrement.tables(connection)), keepBoth);
-    refused.addAll(virtualTables(catalog, maintained));
+    Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(catalog.userTables());
     independent.keySet().retainAll(known.keySet());
     return new DatabaseSchema(
         Long.parseLong(pragma(connection, "schema_version")),
         pragma(connection, "encoding"),
         tables,
+        documents,
         refused);
   }
 
@@ -257,21 +258,22 @@ public final class SchemaReader {
         .toList();
   }
 
-  private List<RefusedTable> virtualTables(Catalog catalog, Set<String> maintained) {
-    return catalog.userTables().stream()
-        .filter(
-            name ->
-                catalog.virtual(name)
-                    && !maintained.contains(Sql.fold(name))
-                    && !excluded.match(name))
-        .map(
-            name ->
-                new RefusedTable(
-                    name,
-                    "it is a virtual table, which can have no triggers, so what the application"
-                        + " writes to it stays on this node; fill it by triggers of an ordinary"
-                        + " table, or exclude it"))
-        .toList();
+  /** The virtual tables that the application writes itself; adds the others to {@code refused}. */
+  private Map<String, TableSchema> documents(
+      Connection connection, Catalog catalog, Set<String> maintained, List<RefusedTable> refused)
+      throws SQLException {
+    Map<String, TableSchema> documents = new HashMap<>();
+    for (String name : catalog.userTables()) {
+      if (catalog.virtual(name) && !maintained.contains(Sql.fold(name)) && !excluded.match(name)) {
+        try {
+          checkNotReserved(name);
+          documents.put(name, DocumentTables.read(connection, catalog, name));
+        } catch (Refusal e) {
+          refused.add(new RefusedTable(name, String.valueOf(e.getMessage())));
+        }
+      }
+    }
+    return documents;
   }
 
   /** A table as it was read, with the texts that it was read from. */

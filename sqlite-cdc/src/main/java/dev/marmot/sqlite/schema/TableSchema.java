@@ -21,6 +21,7 @@ import java.util.Optional;
  *     (docs/internals/protocol.md#rows-that-move)
  * @param references columns that hold keys of rows that may get other ones
  * @param ids which table and columns these are, where their names do not tell
+ * @param shadow of a virtual table, the ordinary table that has a row for each of its rows
  */
 public record TableSchema(
     long id,
@@ -33,7 +34,8 @@ public record TableSchema(
     List<UserTrigger> userTriggers,
     boolean movable,
     List<Reference> references,
-    Ids ids) {
+    Ids ids,
+    Optional<String> shadow) {
   public TableSchema {
     key = List.copyOf(key);
     columns = List.copyOf(columns);
@@ -65,7 +67,8 @@ public record TableSchema(
         userTriggers,
         movable,
         references,
-        Ids.OF_NAMES);
+        Ids.OF_NAMES,
+        Optional.empty());
   }
 
   /**
@@ -196,7 +199,8 @@ public record TableSchema(
         userTriggers,
         movable,
         references,
-        ids);
+        ids,
+        shadow);
   }
 
   /** The same table with identities that its names do not tell. */
@@ -212,7 +216,8 @@ public record TableSchema(
         userTriggers,
         movable,
         references,
-        newIds);
+        newIds,
+        shadow);
   }
 
   /** The same table with what the triggers of the file mean for it. */
@@ -228,7 +233,8 @@ public record TableSchema(
         triggers,
         movable,
         references,
-        ids);
+        ids,
+        shadow);
   }
 
   /** Which table it is, whatever its name is now. */
@@ -249,7 +255,8 @@ public record TableSchema(
         userTriggers,
         mayMove,
         keysOfOthers,
-        ids);
+        ids,
+        shadow);
   }
 
   /** The columns of this node's row images of the table. */

@@ -35,6 +35,8 @@ public final class IndexCapture {
   public static void changed(Connection connection, FileSchema before, FileSchema after, long id)
       throws SQLException {
     IndexNote.forgetDropped(connection, before, after);
+    DocumentChanges.forgetEnded(connection, before, after);
+    DocumentChanges.logAgain(connection, before, after);
     for (SearchIndex index : SearchIndex.all(after)) {
       if (index.isAffectedSince(before)) {
         IndexNote.TO_SEND.set(connection, index.key(), Long.toString(id));

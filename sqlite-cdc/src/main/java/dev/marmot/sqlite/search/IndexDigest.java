@@ -2,13 +2,13 @@ package dev.marmot.sqlite.search;
 
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedColumn;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.document.ValueHash;
+import dev.marmot.sqlite.schema.IndexDeclaration.Family;
 import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.search.IndexDeclaration.Family;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -124,24 +124,10 @@ public record IndexDigest(long value, Optional<String> problem) {
       query.forEach(
           row -> {
             HashStream64 hash = Hashing.xxh3_64().hashStream();
-            row.values(0, columns).forEach(value -> add(value, hash));
+            row.values(0, columns).forEach(value -> ValueHash.add(value, hash));
             sum[0] += hash.getAsLong();
           });
     }
     return sum[0];
-  }
-
-  private static void add(SqliteValue value, HashStream64 hash) {
-    if (value instanceof SqliteValue.Int integer) {
-      hash.putInt(1).putLong(integer.value());
-    } else if (value instanceof SqliteValue.Real real) {
-      hash.putInt(2).putDouble(real.value());
-    } else if (value instanceof SqliteValue.Text text) {
-      hash.putInt(3).putByteArray(text.bytes());
-    } else if (value instanceof SqliteValue.Blob blob) {
-      hash.putInt(4).putByteArray(blob.bytes());
-    } else {
-      hash.putInt(0);
-    }
   }
 }

@@ -9,6 +9,10 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.SchemaObject;
+import dev.marmot.sqlite.document.DocumentHashes;
+import dev.marmot.sqlite.document.HashTable;
+import dev.marmot.sqlite.schema.IndexDeclaration;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -61,8 +65,14 @@ public final class IndexFollower {
       }
       IndexNote.AWAITED.remove(connection, index.key());
       IndexNote.TO_COMPARE.remove(connection, index.key());
-      if (isWrittenDirectly(old.orElse(index)) && (!index.hasTriggers() || hasValues(index))) {
-        IndexNote.TO_COMPARE.set(connection, index.key(), "");
+      if (index.documents(connection).isPresent()) {
+        HashTable.create(connection);
+        stored(index).clear(); // what triggers gave it; the author sends all documents
+        IndexNote.AWAITED.set(connection, index.key(), "");
+      } else if (old.orElse(index).isWrittenDirectly()
+          && (!index.hasTriggers() || hasValues(index))) {
+        IndexNote note = hadReplicated(index) ? IndexNote.AWAITED : IndexNote.TO_COMPARE;
+        note.set(connection, index.key(), "");
       } else {
         IndexNote.AWAITED.set(connection, index.key(), "");
         if (stale && !index.derivations().isEmpty()) {
@@ -70,6 +80,7 @@ public final class IndexFollower {
         }
       }
     }
+    DocumentChanges.forgetEnded(connection, before, schema);
   }
 
   private boolean exists(SearchIndex index) throws SQLException {
@@ -81,9 +92,10 @@ public final class IndexFollower {
     }
   }
 
-  /** Whether replacing it could delete values that only this node has. */
-  private static boolean isWrittenDirectly(SearchIndex index) {
-    return index.declaration().ownsContent() && !index.hasTriggers();
+  /** Whether every document that it had is on the other nodes, or in the conflict log. */
+  private boolean hadReplicated(SearchIndex old) throws SQLException {
+    return HashTable.hasAny(connection, old.number())
+        && !HashTable.hasInherited(connection, old.number());
   }
 
   private boolean hasValues(SearchIndex index) throws SQLException {
@@ -159,13 +171,36 @@ public final class IndexFollower {
     boolean replaces = derived || !hasValues(index);
     IndexNote.AWAITED.remove(connection, index.key());
     IndexNote.TO_COMPARE.remove(connection, index.key());
-    if (state.getOrigin() != Origin.LOCAL) {
+    Optional<TableSchema> documents = index.documents(connection);
+    if (documents.isPresent()) {
+      followDocuments(index, documents.get(), state);
+    } else if (state.getOrigin() != Origin.LOCAL) {
       List<String> problems = new ArrayList<>();
       Savepoint.attempt(
               connection, () -> reproduce(index, state, replaces).ifPresent(problems::add))
           .ifPresent(reason -> problems.add("it cannot be filled here: " + reason));
       note(index, problems.stream().findFirst());
     }
+  }
+
+  /** Only an author of an earlier release sends more than the settings, and no documents later. */
+  private void followDocuments(SearchIndex index, TableSchema table, IndexState state)
+      throws SQLException {
+    Optional<String> failure =
+        Savepoint.attempt(
+            connection,
+            () -> {
+              stored(index).configure(state.getSettingsList());
+              if (state.getOrigin() == Origin.COPY
+                  && !hasValues(index)
+                  && !HashTable.hasAny(connection, table.id())) {
+                stored(index).shadows().replace(state.getTablesList());
+                try (DocumentHashes hashes = new DocumentHashes(connection, table)) {
+                  hashes.inheritChanged();
+                }
+              }
+            });
+    note(index, failure.or(() -> Optional.of(state.getProblem()).filter(text -> !text.isEmpty())));
   }
 
   /** Returns why the index differs afterwards. */

@@ -44,6 +44,9 @@ final class IndexInspection {
 
   private IndexState run(long room) throws SQLException {
     state.setName(index.key()).setDefinition(index.definition());
+    if (index.documents(connection).isPresent()) { // they travel as rows
+      return state.addAllSettings(stored.settings()).setOrigin(Origin.LOCAL).build();
+    }
     if (index.isLocal(connection)) {
       return state.setOrigin(Origin.LOCAL).build();
     }

@@ -7,10 +7,14 @@ import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.model.SchemaObject;
 import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
 import dev.marmot.sqlite.ddl.model.TableText;
+import dev.marmot.sqlite.schema.DocumentTables;
+import dev.marmot.sqlite.schema.IndexDeclaration;
 import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
+import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger.Event;
 import dev.marmot.sqlite.schema.TriggerSql;
 import java.sql.Connection;
@@ -113,6 +117,37 @@ public final class SearchIndex {
 
   boolean hasTriggers() {
     return !triggers.isEmpty();
+  }
+
+  /** Whether it holds values that no trigger gives it. */
+  public boolean isWrittenDirectly() {
+    return declaration.ownsContent() && !hasTriggers();
+  }
+
+  /** Which table its documents belong to. */
+  public long identity() {
+    return DocumentTables.identity(table.sql());
+  }
+
+  /** Under which its documents are logged and hashed. */
+  long number() {
+    return DocumentTables.number(table.sql());
+  }
+
+  /** The table of its documents, if they replicate as rows in this file. */
+  Optional<TableSchema> documents(Connection connection) throws SQLException {
+    return isWrittenDirectly()
+        ? new SchemaReader()
+            .read(connection).documents().values().stream()
+                .filter(found -> found.id() == number())
+                .findFirst()
+        : Optional.empty();
+  }
+
+  /** Whether the application writes the very same table directly under another schema, too. */
+  boolean isWrittenDirectlyIn(FileSchema other) {
+    return other.objects().contains(table)
+        && named(other, name()).filter(SearchIndex::isWrittenDirectly).isPresent();
   }
 
   /** The insert triggers that write it, by their table. */

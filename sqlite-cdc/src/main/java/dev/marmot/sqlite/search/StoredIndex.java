@@ -6,9 +6,9 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.schema.IndexDeclaration.Family;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TriggerSql;
-import dev.marmot.sqlite.search.IndexDeclaration.Family;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ record StoredIndex(Connection connection, String database, SearchIndex index) {
     }
   }
 
-  private void clear() throws SQLException {
+  void clear() throws SQLException {
     if (index.declaration().ownsContent()) {
       Statements.execute(connection, "DELETE FROM " + table());
     } else if (family() == Family.FTS5) {

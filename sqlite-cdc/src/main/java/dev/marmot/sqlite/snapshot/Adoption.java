@@ -9,6 +9,8 @@ import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.document.HashTable;
+import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.store.StoreFacts;
 import java.io.IOException;
@@ -46,6 +48,7 @@ public final class Adoption {
         return false;
       }
       statement.execute("BEGIN IMMEDIATE");
+      HashTable.inheritChanged(connection, new SchemaReader().read(connection));
       renew(connection, statement);
       statement.execute("INSERT INTO main.__marmot_meta VALUES('" + MUST_INSTALL + "','1')");
       statement.execute("COMMIT");

@@ -26,6 +26,7 @@ import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
@@ -94,8 +95,9 @@ public final class Staging {
    *
    * @param seqFloor newest change log row of the live file that was ever used
    * @param withLargeRows whether rows that are too large to be sent stay in it, still pending
+   * @param sendsDocuments whether the live file sends its changed documents
    */
-  public StagedReplica stage(LongSupplier seqFloor, boolean withLargeRows)
+  public StagedReplica stage(LongSupplier seqFloor, boolean withLargeRows, boolean sendsDocuments)
       throws SQLException, IOException {
     Files.createDirectories(directory);
     Path file = directory.resolve(prefix + UUID.randomUUID() + SUFFIX);
@@ -103,6 +105,12 @@ public final class Staging {
     try {
       Connection copy = copy(file, seqFloor);
       try {
+        DatabaseSchema schema = options.schemaReader().read(copy);
+        if (sendsDocuments) {
+          StagedDocuments.log(copy, schema, live);
+        } else {
+          StagedDocuments.inherit(copy, schema);
+        }
         StagedReplica staged = prepared(copy, file, withLargeRows);
         done = true;
         return staged;

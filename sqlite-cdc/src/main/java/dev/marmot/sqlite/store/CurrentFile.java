@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,11 @@ final class CurrentFile implements AutoCloseable {
           .close(); // the store moved, or the application changes the schema or dropped our tables
       sides().awaitSchema();
     }
+  }
+
+  void sendDocumentsIf(BooleanSupplier allowed) {
+    whenMoving(sides -> sides.capture().sendDocumentsIf(allowed));
+    sides().capture().sendDocumentsIf(allowed);
   }
 
   /** Keeps a value in the file. */

@@ -24,7 +24,7 @@ final class LosingRows {
   private LosingRows() {}
 
   private static Optional<TableSchema> table(DatabaseSchema schema, RowImage image) {
-    return schema.tables().values().stream()
+    return schema.all().stream()
         .filter(table -> Sql.fold(table.name()).equals(Sql.fold(image.table())))
         .filter(table -> RowReader.keyArity(table) == image.key().size())
         .findFirst();
@@ -74,18 +74,21 @@ final class LosingRows {
     List<String> names = new ArrayList<>(RowReader.keyNames(table));
     String key = quoted(names);
     names.addAll(table.columns());
-    return "INSERT INTO main.%s AS __marmot_row(%s) VALUES(%s) ON CONFLICT(%s) DO UPDATE SET %s"
-        .formatted(
-            Sql.quote(table.name()),
-            quoted(names),
-            IntStream.rangeClosed(1, names.size())
-                .mapToObj(parameters::at)
-                .collect(Collectors.joining(",")),
-            key,
-            names.stream()
-                .skip(table.columns().isEmpty() ? 0 : RowReader.keyArity(table))
-                .map(name -> Sql.quote(name) + "=excluded." + Sql.quote(name))
-                .collect(Collectors.joining(",")));
+    String sql =
+        table.shadow().isPresent()
+            ? "REPLACE INTO main.%s(%s) VALUES(%s)"
+            : "INSERT INTO main.%s AS __marmot_row(%s) VALUES(%s) ON CONFLICT(%s) DO UPDATE SET %s";
+    return sql.formatted(
+        Sql.quote(table.name()),
+        quoted(names),
+        IntStream.rangeClosed(1, names.size())
+            .mapToObj(parameters::at)
+            .collect(Collectors.joining(",")),
+        key,
+        names.stream()
+            .skip(table.columns().isEmpty() ? 0 : RowReader.keyArity(table))
+            .map(name -> Sql.quote(name) + "=excluded." + Sql.quote(name))
+            .collect(Collectors.joining(",")));
   }
 
   private static String quoted(List<String> names) {

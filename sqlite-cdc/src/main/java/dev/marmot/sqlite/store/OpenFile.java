@@ -1,14 +1,18 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.Staging;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /** A database that a store has open, with everything that is bound to its path. */
 record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
@@ -24,6 +28,23 @@ record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
     staging.clean();
     return new OpenFile(
         real, staging, new WalSync(wal(real)), StoreSides.open(file, options, first));
+  }
+
+  StagedReplica stage(boolean withLargeRows) {
+    sides.awaitSchema();
+    LongSupplier seqFloor =
+        () -> Math.max(sides.capture().seqFloor(), sides.memory().state().newestOwnSeq());
+    return sides
+        .watch()
+        .use(
+            "copy the file",
+            () -> staging.stage(seqFloor, withLargeRows, sides.capture().sendsDocuments()));
+  }
+
+  Reading openRead(TablePatterns excluded) {
+    return sides
+        .watch()
+        .use("read the file", () -> Reading.open(path, excluded, sides.capture().sendsDocuments()));
   }
 
   static Path wal(Path database) {

@@ -62,7 +62,7 @@ public final class SchemaView implements SchemaPreview {
     DatabaseSchema schema =
         current.sides().status().withSchema("list the tables", (in, read) -> read);
     SortedMap<String, Optional<String>> tables = new TreeMap<>();
-    schema.tables().keySet().forEach(name -> tables.put(name, Optional.empty()));
+    schema.all().forEach(table -> tables.put(table.name(), Optional.empty()));
     schema.refused().forEach(table -> tables.put(table.table(), Optional.of(table.reason())));
     return tables;
   }

@@ -39,8 +39,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -141,20 +141,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public StagedReplica stage() {
-    return stage(false);
+    return file.get().stage(false);
   }
 
   @Override
   public StagedReplica stageWithLargeRows() {
-    return stage(true);
-  }
-
-  private StagedReplica stage(boolean withLargeRows) {
-    sides().awaitSchema();
-    LongSupplier seqFloor = () -> Math.max(sides().capture().seqFloor(), state().newestOwnSeq());
-    return sides()
-        .watch()
-        .use("copy the file", () -> file.get().staging().stage(seqFloor, withLargeRows));
+    return file.get().stage(true);
   }
 
   @Override
@@ -207,6 +199,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   public void captureSchemaChange() {
     file.follow();
     sides().watch().run("capture a schema change", sides()::captureSchemaChange);
+  }
+
+  @Override
+  public void sendDocumentsIf(BooleanSupplier allowed) {
+    file.sendDocumentsIf(allowed);
   }
 
   @Override
@@ -280,9 +277,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * the applier thread between two transactions, it stands exactly at {@link #state}'s position.
    */
   public Reading openRead() {
-    return sides()
-        .watch()
-        .use("read the file", () -> Reading.open(file.get().path(), options.excluded()));
+    return file.get().openRead(options.excluded());
   }
 
   /** Sends this node's rows under these keys to all nodes, as a write would; returns how many. */

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.bookkeeping.FirstHashes;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CaptureSide;
 import dev.marmot.sqlite.db.ApplicationTransactions;
@@ -22,6 +23,7 @@ import dev.marmot.sqlite.ddl.capture.MigrationWatch;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.install.SqliteInstall;
 import dev.marmot.sqlite.kept.ConflictKeys;
@@ -69,14 +71,18 @@ record StoreSides(
       file.useWal(write);
       boolean replicating = createTables(write);
       SchemaMemory.markTriggers(write);
+      FirstHashes.take(write, options, replicating);
       BookkeepingMemory memory = BookkeepingMemory.load(write, options.clock());
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
       FileWatch watch = FileWatch.open(file.path(), memory);
       opened.add(watch);
+      Path walFile = OpenFile.wal(file.path().toRealPath());
+      WalRowids wal = new WalRowids(walFile, connect(file, opened));
       Optional<SchemaReplication> schema = Optional.empty();
       if (options.schema().isPresent()) {
         MigrationWatch pinned = MigrationWatch.open(file, hooks, memory, watch::isSound, options);
         opened.add(0, pinned);
+        pinned.protect(wal);
         pinned.begin();
         memory.refillSchemaWith(new EmptiedSchema(pinned::known));
         SchemaApplier applier = new SchemaApplier(write, hooks, options, pinned);
@@ -84,14 +90,11 @@ record StoreSides(
         schema = Optional.of(new SchemaReplication(pinned, applier));
       }
 
-      CaptureSide capture = CaptureSide.open(connect(file, opened), hooks, memory, options);
+      CaptureSide capture = CaptureSide.open(connect(file, opened), hooks, memory, wal, options);
       StatusSide status = new StatusSide(connect(file, opened), options.schemaReader(), watch);
       Optional<MigrationWatch> pinned = schema.map(SchemaReplication::capture);
       WalTrim walTrim =
-          new WalTrim(
-              write,
-              Path.of(file.path().toRealPath() + "-wal"),
-              () -> pinned.ifPresent(MigrationWatch::movePin));
+          new WalTrim(write, walFile, () -> pinned.ifPresent(MigrationWatch::movePin));
       StoreSides sides = new StoreSides(writing, capture, status, memory, watch, schema, walTrim);
       opened.clear();
       return sides;
@@ -191,7 +194,14 @@ record StoreSides(
           staging.fit(from, file.map(KnownFile::pending).orElse(List.of()), seen);
       SqliteInstall install = null;
       try {
-        install = SqliteInstall.begin(write, snapshot, options, memory.state(), this::installed);
+        install =
+            SqliteInstall.begin(
+                write,
+                snapshot,
+                options,
+                memory.state(),
+                this::installed,
+                capture.sendsDocuments());
       } finally {
         if (install == null) {
           snapshot.close();
@@ -220,6 +230,9 @@ record StoreSides(
     Warnings.largeKeys(capture.largeKeys(), warnings);
     Warnings.heldBack(notSent, maxRowBytes, warnings);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);
+    if (!capture.sendsDocuments()) {
+      Warnings.unsentDocuments(status.withSchema("list the tables", (in, read) -> read), warnings);
+    }
     warnings.addAll(status.warnings());
     return List.copyOf(warnings);
   }

@@ -29,7 +29,7 @@ public final class TableSet<T extends AutoCloseable> implements AutoCloseable {
     this.connection = connection;
     this.schema = schema;
     this.maker = maker;
-    for (TableSchema table : schema.tables().values()) {
+    for (TableSchema table : schema.all()) {
       byName.put(Sql.fold(table.name()), table);
       byId.put(table.id(), table);
     }

@@ -171,9 +171,10 @@ class DoctorTest {
             "CREATE TABLE parent(k TEXT PRIMARY KEY NOT NULL)",
             "CREATE TABLE child(k TEXT PRIMARY KEY NOT NULL, p REFERENCES parent(k))",
             "INSERT INTO child VALUES('c','gone')",
-            "CREATE VIRTUAL TABLE ft USING fts5(v)",
+            "CREATE VIRTUAL TABLE ft USING fts5(v, content='')",
             "CREATE TABLE doc(k TEXT PRIMARY KEY NOT NULL, v)",
             "CREATE VIRTUAL TABLE doc_ft USING fts5(v)",
+            "CREATE VIRTUAL TABLE own USING fts5(v)",
             "CREATE TRIGGER doc_i AFTER INSERT ON doc BEGIN INSERT INTO doc_ft VALUES(new.v); END",
             "CREATE TRIGGER doc_d AFTER DELETE ON doc BEGIN UPDATE auto SET v=1; END",
             "CREATE TRIGGER doc_n AFTER INSERT ON doc BEGIN UPDATE auto SET v=v+1; END",
@@ -183,15 +184,16 @@ class DoctorTest {
 
     assertThat(report.replicates()).isFalse();
     assertThat(report.replicated())
-        .containsExactly("auto", "child", "chosen", "doc", "gen", "nokey", "parent");
+        .containsExactly("auto", "child", "chosen", "doc", "gen", "nokey", "own", "parent");
     assertThat(whats(report, Level.PROBLEM))
         .hasSize(3)
-        .anyMatch(w -> w.startsWith("table ft: it is not replicated: it is a virtual table"))
+        .anyMatch(w -> w.startsWith("table ft: it is not replicated: it is a full-text table"))
         .anyMatch(
             w -> w.startsWith("table hidden: it is not replicated: it declares no primary key"))
         .anyMatch(w -> w.startsWith("table nulls: it is not replicated: rows of it have NULL"));
     assertThat(whats(report, Level.WARNING))
-        .hasSize(4)
+        .hasSize(5)
+        .anyMatch(w -> w.startsWith("table own: its rows replicate by rowid"))
         .anyMatch(w -> w.startsWith("file: its encoding is UTF-16le"))
         .anyMatch(w -> w.startsWith("file: rows refer to rows that are missing: child (1)"))
         .anyMatch(w -> w.startsWith("table chosen: its INTEGER PRIMARY KEY is chosen"))

@@ -125,7 +125,7 @@ class FileVerdictTest {
                     .formatted(KEY)
                 + "CREATE TABLE hidden(rowid, _rowid_, oid); CREATE TABLE __marmot_mine(a);"
                 + "CREATE TABLE nulls(k TEXT PRIMARY KEY); INSERT INTO nulls VALUES(NULL);"
-                + "CREATE VIRTUAL TABLE ft USING fts5(v)");
+                + "CREATE VIRTUAL TABLE ft USING fts5(v, content='')");
 
     assertThat(verdict.lines()).hasSize(FileVerdict.MOST_LINES);
     assertThat(verdict.lines().get(0)).startsWith("app.db: CANNOT BE REPLICATED AS IT IS");

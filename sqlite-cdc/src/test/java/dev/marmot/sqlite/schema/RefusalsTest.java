@@ -25,6 +25,8 @@ class RefusalsTest {
       CREATE TABLE audit(x);
       CREATE VIRTUAL TABLE ft USING fts5(x);
       CREATE TABLE mixed(a);
+      CREATE VIRTUAL TABLE external USING fts5(a, content=mixed);
+      CREATE VIRTUAL TABLE stemmed USING fts5(a);
       CREATE TRIGGER mixed_i AFTER INSERT ON mixed
         BEGIN INSERT INTO ft VALUES(1); INSERT INTO audit VALUES(1); END;
       CREATE TABLE calculated(a);
@@ -38,6 +40,7 @@ class RefusalsTest {
       UPDATE sqlite_schema SET sql='CREATE TABLE calculated(a, g AS (nofunction(a)))'
         WHERE name='calculated';
       UPDATE sqlite_schema SET sql='CREATE TABLE collated(a COLLATE german)' WHERE name='collated';
+      UPDATE sqlite_schema SET sql='CREATE VIRTUAL TABLE stemmed USING fts5(a, tokenize=german)' WHERE name='stemmed';
       CREATE INDEX collated_a ON collated(a);
       CREATE TRIGGER located_i AFTER INSERT ON located BEGIN INSERT INTO geo VALUES(1); END;
       """;
@@ -69,7 +72,9 @@ hidden | it declares no primary key, and its columns hide all three names of the
 nulls | rows of it have NULL in the primary key column k, so nothing identifies them; give them values and declare it NOT NULL
 __marmot_notes | its name begins with __marmot_, as only those of Marmot's own tables may; rename it
 ft | it is a virtual table, which can have no triggers, so what the application writes to it stays on this node; fill it by triggers of an ordinary table, or exclude it
-mixed | its trigger mixed_i writes a virtual table and an ordinary one, and only the first must happen again on every node; split it into two triggers
+external | it is a full-text table that stores no content, so what the application writes to it stays on this node; remove its content option, or fill it by triggers of an ordinary table
+          stemmed | it is a full-text table that Marmot cannot write (no such tokenizer: german), so what the application writes to it stays on this node; use only built-in tokenizers, and neither compress nor locale
+          mixed | its trigger mixed_i writes a virtual table and an ordinary one, and only the first must happen again on every node; split it into two triggers
 collated | index collated_a uses the collation german that only the application knows; use BINARY, NOCASE or RTRIM in indexes
 geo_node | it looks like a part of the virtual table geo, whose module Marmot does not have; rename it if it is an ordinary table
 located | its trigger located_i writes the virtual table geo, whose module Marmot does not have; exclude the table or drop the trigger
@@ -89,6 +94,7 @@ located | its trigger located_i writes the virtual table geo, whose module Marmo
         .replace("mixed_i", "*trigger*")
         .replace("located_i", "*trigger*")
         .replace("collated_a", "*index*")
+        .replace("no such tokenizer: german", "*reason*")
         .replace("german", "*name*")
         .replace("virtual table geo", "virtual table *name*")
         .replace("column k,", "column *name*,");

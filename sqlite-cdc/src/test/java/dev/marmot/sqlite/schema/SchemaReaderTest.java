@@ -171,7 +171,7 @@ class SchemaReaderTest {
   }
 
   @Test
-  void read_systemShadowOwnAndVirtualTablesAreNotReplicated() throws SQLException {
+  void read_leavesOutSystemShadowAndOwnTables() throws SQLException {
     execute(
         "CREATE TABLE a(id INTEGER PRIMARY KEY AUTOINCREMENT, x); CREATE TABLE __marmot_meta(a);"
             + "CREATE TABLE xxmarmot_y(a); CREATE VIEW v AS SELECT 1; CREATE TABLE skip(a);"
@@ -179,7 +179,8 @@ class SchemaReaderTest {
             + "CREATE TRIGGER ai AFTER INSERT ON a BEGIN INSERT INTO f VALUES(new.x); END;");
     DatabaseSchema schema = new SchemaReader(TablePatterns.of(List.of("SKIP"))).read(connection);
     assertThat(schema.tables()).containsOnlyKeys("a", "xxmarmot_y");
-    assertThat(schema.refused()).extracting(RefusedTable::table).containsExactly("r");
+    assertThat(schema.documents()).containsOnlyKeys("r");
+    assertThat(schema.refused()).isEmpty();
     assertThat(schema.encoding()).isEqualTo("UTF-8");
     assertThat(schema.version()).isPositive();
   }

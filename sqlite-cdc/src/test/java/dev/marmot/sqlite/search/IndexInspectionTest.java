@@ -86,7 +86,7 @@ class IndexInspectionTest {
   void contentBeyondTheLimit_isReportedInsteadOfSent() throws SQLException {
     IndexState state =
         inspect(
-            "CREATE VIRTUAL TABLE f USING fts5(body, picture UNINDEXED);"
+            "CREATE VIRTUAL TABLE f USING fts5(body, picture UNINDEXED, content='', contentless_unindexed=1);"
                 + " INSERT INTO f VALUES('red', zeroblob(%d))"
                     .formatted(IndexInspection.MOST_BYTES));
     assertThat(state.getTablesList()).isEmpty();

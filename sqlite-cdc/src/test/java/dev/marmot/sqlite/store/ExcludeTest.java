@@ -2,6 +2,7 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
@@ -91,12 +92,11 @@ class ExcludeTest {
           "INSERT INTO r VALUES(1,0,1)",
           "ANALYZE");
 
+      a.store.sendDocumentsIf(() -> true);
       assertThat(a.capture().orElseThrow().rows())
-          .singleElement()
-          .satisfies(row -> assertThat(row.table()).isEqualTo("t"));
-      assertThat(a.store.warnings())
-          .hasSize(2)
-          .allSatisfy(warning -> assertThat(warning).contains("it is a virtual table"));
+          .map(RowImage::table)
+          .containsExactlyInAnyOrder("t", "f", "r");
+      assertThat(a.store.warnings()).isEmpty();
     }
   }
 

@@ -25,16 +25,18 @@ class TableListTest {
         Statement statement = connection.createStatement()) {
       statement.executeUpdate(
           "CREATE TABLE notes(id INTEGER PRIMARY KEY); CREATE TABLE cache(id INTEGER PRIMARY KEY);"
-              + " CREATE VIRTUAL TABLE found USING fts5(body)");
+              + " CREATE VIRTUAL TABLE found USING fts5(body, content='');"
+              + " CREATE VIRTUAL TABLE own USING fts5(body)");
     }
     StoreOptions options =
         StoreOptions.defaults("n1").withExcluded(TablePatterns.of(List.of("cache")));
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, options)) {
       SortedMap<String, Optional<String>> tables = store.schema().tables();
 
-      assertThat(tables.keySet()).containsExactly("found", "notes");
+      assertThat(tables.keySet()).containsExactly("found", "notes", "own");
+      assertThat(tables.get("own")).isEmpty();
       assertThat(tables.get("notes")).isEmpty();
-      assertThat(tables.get("found")).get().asString().contains("virtual table");
+      assertThat(tables.get("found")).get().asString().contains("stores no content");
     }
   }
 }

@@ -7,7 +7,10 @@ package dev.marmot.node.format;
  */
 public enum WireFeature {
   /** {@code Record.unfinished}: a colliding row waits for the rest of a split transaction. */
-  UNFINISHED_RECORDS(3);
+  UNFINISHED_RECORDS(3),
+
+  /** Rows of full-text and R-Tree tables, which an older node would log as dropped. */
+  DOCUMENTS(3);
 
   private final int format;
 

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSource;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 
 /** What the origin works with, and how long it takes. */
 final class Timed {
@@ -37,6 +38,11 @@ final class Timed {
       @Override
       public void captureSchemaChange() {
         source.captureSchemaChange();
+      }
+
+      @Override
+      public void sendDocumentsIf(BooleanSupplier allowed) {
+        source.sendDocumentsIf(allowed);
       }
 
       @Override

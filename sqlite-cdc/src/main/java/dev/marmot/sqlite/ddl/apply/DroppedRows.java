@@ -8,6 +8,8 @@ import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedColumn;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.document.DocumentHashes;
+import dev.marmot.sqlite.document.RowidRanges;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -16,9 +18,11 @@ import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -71,6 +75,24 @@ record DroppedRows(
                     : !next.tables().containsKey(before.id()) || says(table, stored, going));
         if (loses) {
           writers.logDropped(conflicts, table, row);
+        }
+      }
+    }
+  }
+
+  /** Keeps the documents that no other node has yet. Call before their table ends. */
+  void keepUnsent(TableSchema table) throws SQLException {
+    Set<List<SqliteValue>> keys = new LinkedHashSet<>(writers.pending(table).values());
+    try (DocumentHashes hashes = new DocumentHashes(connection, table);
+        RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
+      for (long rowid : hashes.changed(RowidRanges.all())) {
+        keys.add(List.of(new SqliteValue.Int(rowid)));
+      }
+      for (List<SqliteValue> key : keys) {
+        StoredRow stored = reader.find(key);
+        if (stored != null) {
+          writers.logDropped(
+              conflicts, table, stored.image(table.shape(), writers.hash(table, key)));
         }
       }
     }

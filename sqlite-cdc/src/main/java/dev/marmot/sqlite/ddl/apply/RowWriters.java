@@ -21,12 +21,14 @@ import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.search.SearchIndex;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Who wrote the rows of a file before a schema change, and which of them its author had seen.
@@ -54,7 +56,7 @@ final class RowWriters {
     ReplicaState state = Bookkeeping.load(connection);
     this.file = state.file();
     Map<Long, TableSchema> byNumber = new HashMap<>();
-    schema.tables().values().forEach(table -> byNumber.put(table.id(), table));
+    schema.all().forEach(table -> byNumber.put(table.id(), table));
     try (ChangeLog log = ChangeLog.open(connection, schema)) {
       log.tail(
           state.newestOwnSeq(),
@@ -85,6 +87,13 @@ final class RowWriters {
         .filter(found -> Sql.fold(found.name()).equals(name))
         .findFirst()
         .orElseThrow();
+  }
+
+  /** The table of an index whose documents replicate here. */
+  Optional<TableSchema> documents(SearchIndex index) {
+    return schema.documents().values().stream()
+        .filter(table -> table.identity() == index.identity())
+        .findFirst();
   }
 
   private CanonicalKey keys(TableSchema table) {

@@ -23,13 +23,16 @@ import dev.marmot.sqlite.ddl.state.NewestConstraints;
 import dev.marmot.sqlite.ddl.state.SchemaHistory;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
+import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptImages;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.search.DocumentChanges;
 import dev.marmot.sqlite.search.IndexFollower;
+import dev.marmot.sqlite.search.SearchIndex;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -37,6 +40,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -159,6 +163,12 @@ final class SchemaFollower {
         if (options.keeps(SchemaRule.UNSEEN_ROWS_ARE_KEPT)
             && known.numbers().getOrDefault(table.id(), 0L) != 0) {
           dropped.keepUnseen(table, next, prepared.unseen().of(table));
+        }
+      }
+      for (SearchIndex index : DocumentChanges.onlyIn(known.schema(), next)) {
+        Optional<TableSchema> table = writers.documents(index);
+        if (table.isPresent() && HashTable.exists(connection)) {
+          dropped.keepUnsent(table.get());
         }
       }
       FileSchema present = prepared.tables().takeOver();

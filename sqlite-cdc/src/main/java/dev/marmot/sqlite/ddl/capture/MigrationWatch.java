@@ -16,6 +16,8 @@ import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaGate;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.document.HashTable;
+import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.TriggerMarker;
 import dev.marmot.sqlite.keys.KeyReservation;
@@ -291,9 +293,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   /** As after {@code ADD COLUMN}. No write transaction has to wait for its turn then. */
   private boolean hasAllTriggers() throws SQLException {
+    DatabaseSchema schema = hooks.read(connection).schema();
     return BookkeepingMemory.hasTables(connection)
         && TriggerMarker.recreated(connection).isEmpty()
-        && hooks.current(connection, hooks.read(connection).schema());
+        && hooks.current(connection, schema)
+        && !HashTable.isMissing(connection, schema);
   }
 
   /** From here on all writes are logged; false while the application has the lock, or migrates. */
@@ -316,6 +320,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
       return false;
     }
     DatabaseSchema schema = hooks.renew(connection, Map.of()).schema();
+    HashTable.createIfMissing(connection, schema);
     // A table that was made anew goes on behind its largest key, which belongs to any node.
     // Comparing its rows may take long, and the application inserts others meanwhile.
     if (options.keysOf().isPresent()) {
@@ -370,6 +375,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     } finally {
       Waiting.undo(connection);
     }
+  }
+
+  /** Has the log read before the read snapshot lets it restart. */
+  public void protect(WalRowids wal) {
+    pin.protect(wal);
   }
 
   /** Stops advancing the read snapshot. */

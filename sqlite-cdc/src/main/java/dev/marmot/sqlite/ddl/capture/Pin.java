@@ -5,11 +5,13 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
+import dev.marmot.sqlite.document.WalRowids;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ public final class Pin implements AutoCloseable {
   private PinnedReader spare;
   private @Nullable Header header;
   private int moves;
+  private Consumer<Boolean> holding = held -> {};
 
   /** Frames that the log had then. */
   private long waitedInVain;
@@ -162,7 +165,8 @@ public final class Pin implements AutoCloseable {
       if (now.equals(known) && release) {
         letGo();
       } else if (now.equals(known)) {
-        letGo();
+        holding.accept(true);
+        endHeld();
         PinnedReader former = held;
         held = spare;
         spare = former;
@@ -219,6 +223,18 @@ public final class Pin implements AutoCloseable {
 
   /** Lets the state go. */
   public synchronized void letGo() throws SQLException {
+    holding.accept(false);
+    endHeld();
+  }
+
+  /**
+   * Tells the log's reader before each state is let go, and whether a newer one is held by then.
+   */
+  synchronized void protect(WalRowids wal) {
+    holding = wal::snapshotHeld;
+  }
+
+  private void endHeld() throws SQLException {
     if (header != null) {
       header = null;
       held.end();

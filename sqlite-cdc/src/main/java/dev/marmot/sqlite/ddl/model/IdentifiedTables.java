@@ -34,7 +34,8 @@ public final class IdentifiedTables {
                     Optional.ofNullable(byName.get(Sql.fold(name)))
                         .map(found -> table.identified(ids(table, found)))
                         .orElse(table)));
-    return new DatabaseSchema(schema.version(), schema.encoding(), tables, schema.refused());
+    return new DatabaseSchema(
+        schema.version(), schema.encoding(), tables, schema.documents(), schema.refused());
   }
 
   private static Ids ids(TableSchema table, MigratedTable known) {

@@ -100,6 +100,7 @@ public final class Origin {
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);
     this.outlines = chunks.outlines();
+    store.sendDocumentsIf(() -> options.allowed().test(WireFeature.DOCUMENTS));
     this.recordSender = new RecordSender(proposals, rules);
   }
 

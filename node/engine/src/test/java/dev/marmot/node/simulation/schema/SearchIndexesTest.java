@@ -244,11 +244,13 @@ class SearchIndexesTest {
   @Test
   void valuesThatOnlyOneNodeHas_areNeverReplaced() throws SQLException {
     trial.step(1, "CREATE VIRTUAL TABLE f USING fts5(title, body)");
+    trial.node(2).store().sendDocumentsIf(() -> false);
     trial.writeOnly(2, "INSERT INTO f(rowid, title) VALUES(99, 'mine')");
     trial.step(
         1,
         "INSERT INTO f(rowid, title, body) SELECT id, title, body FROM t;"
             + triggers("f", "1", false));
+    assertThat(trial.node(2).conflicts()).hasSize(1);
     assertThat(trial.read(2, "SELECT title FROM f")).containsExactly("mine");
     assertThat(warnings(2)).singleElement().asString().contains("written it directly");
     assertThat(digests(3)).isEqualTo(digests(1));

@@ -1,7 +1,5 @@
-package dev.marmot.sqlite.search;
+package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.util.List;
 import java.util.Optional;
@@ -12,9 +10,9 @@ import java.util.Optional;
  * @param content its {@code content} option: absent if it stores the text itself, the empty string
  *     if it is contentless
  */
-record IndexDeclaration(Family family, Optional<String> content) {
+public record IndexDeclaration(Family family, Optional<String> content) {
   /** Modules that store their index alike, with the suffixes of their shadow tables. */
-  enum Family {
+  public enum Family {
     FTS5("data idx docsize content config"),
     FTS4("segments segdir docsize stat content"),
     RTREE("node rowid parent");
@@ -25,19 +23,19 @@ record IndexDeclaration(Family family, Optional<String> content) {
       this.suffixes = suffixes;
     }
 
-    List<String> suffixes() {
+    public List<String> suffixes() {
       return List.of(suffixes.split(" ", -1));
     }
   }
 
   /** Empty for a virtual table of another module. */
-  static Optional<IndexDeclaration> parse(String sql) {
+  public static Optional<IndexDeclaration> parse(String sql) {
     List<Token> tokens = SqlTokens.of(sql);
     int using = 0;
     while (!tokens.get(using).is("USING")) {
       using++;
     }
-    Optional<String> content = content(tokens.subList(using + 2, tokens.size()));
+    Optional<String> content = option(sql, "content");
     return switch (Sql.fold(tokens.get(using + 1).value())) {
       case "fts5" -> Optional.of(new IndexDeclaration(Family.FTS5, content));
       case "fts4" -> Optional.of(new IndexDeclaration(Family.FTS4, content));
@@ -48,9 +46,11 @@ record IndexDeclaration(Family family, Optional<String> content) {
     };
   }
 
-  private static Optional<String> content(List<Token> arguments) {
+  /** The value of an argument such as {@code content=notes}. */
+  static Optional<String> option(String sql, String name) {
+    List<Token> arguments = SqlTokens.of(sql);
     for (int i = 0; i + 2 < arguments.size(); i++) {
-      if (arguments.get(i).is("content") && arguments.get(i + 1).symbol('=')) {
+      if (arguments.get(i).is(name) && arguments.get(i + 1).symbol('=')) {
         Token value = arguments.get(i + 2);
         return Optional.of(value.name() ? value.value() : "");
       }
@@ -59,12 +59,12 @@ record IndexDeclaration(Family family, Optional<String> content) {
   }
 
   /** Whether the virtual table holds values that may be nowhere else. */
-  boolean ownsContent() {
+  public boolean ownsContent() {
     return content.isEmpty();
   }
 
   /** The table or view that an external-content index reads. */
-  Optional<String> external() {
+  public Optional<String> external() {
     return content.filter(name -> !name.isEmpty());
   }
 }
