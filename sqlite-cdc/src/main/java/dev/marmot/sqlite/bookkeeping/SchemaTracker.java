@@ -167,6 +167,9 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     }
     long floor = Math.max(seqFloor, memory.seqFloor());
     use(install(connection, hooks, true, floor));
+    if (identities.isEmpty()) {
+      HashTable.forgetOthers(connection, tables.schema());
+    }
   }
 
   /** Reads the schema that the open transaction of this connection has just made. */

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.document.HashTable;
@@ -87,9 +88,11 @@ final class DocumentWatch {
   }
 
   /** Call before a read transaction begins. A dropped table writes none of its pages. */
-  void prepare() {
+  void prepare() throws SQLException {
     long version = isNeeded() ? tracker.schemaVersion() : NONE;
     if (version != watched) {
+      // No sync under the write lock: the origin syncs before it sends.
+      Statements.execute(connection, "PRAGMA synchronous=NORMAL");
       watched = version;
       // A shadow table has the key, and that of an R-Tree the node in place of the coordinates.
       int columns = tables().stream().mapToInt(table -> 1 + table.columns().size()).max().orElse(0);

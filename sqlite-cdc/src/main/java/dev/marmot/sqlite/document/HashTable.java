@@ -8,6 +8,7 @@ import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The table with a hash of each document as it was when it was last logged or applied. Only files
@@ -113,6 +114,23 @@ public final class HashTable {
   public static void forget(Connection connection, long table) throws SQLException {
     if (exists(connection)) {
       Statements.execute(connection, "DELETE FROM main." + NAME + " WHERE tbl=" + table);
+    }
+  }
+
+  /**
+   * Where schemas are changed by hand, the documents of a dropped table are not deleted on the
+   * other nodes, not even when it is created again. Outside a transaction.
+   */
+  public static void forgetOthers(Connection connection, DatabaseSchema schema)
+      throws SQLException {
+    String others =
+        schema.documents().values().stream()
+            .map(table -> Long.toString(table.id()))
+            .collect(Collectors.joining(",", "main." + NAME + " WHERE tbl NOT IN (", ")"));
+    if (exists(connection) && count(connection, others, 1) > 0) {
+      try (Query delete = new Query(connection, "DELETE FROM " + others)) {
+        Waiting.untilUnlocked(delete::update, "forget the documents of a dropped table");
+      }
     }
   }
 

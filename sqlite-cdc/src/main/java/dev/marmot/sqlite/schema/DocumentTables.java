@@ -65,7 +65,7 @@ public final class DocumentTables {
                 + lacking.get()
                 + "), "
                 + STAYS
-                + "use only built-in tokenizers, and neither compress nor locale");
+                + "load its tokenizer with --load-extension, and use neither compress nor locale");
       }
     }
     return table(name, sql, family, columns(connection, name, sql));

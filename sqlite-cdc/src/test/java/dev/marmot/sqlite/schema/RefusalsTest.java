@@ -73,7 +73,7 @@ nulls | rows of it have NULL in the primary key column k, so nothing identifies 
 __marmot_notes | its name begins with __marmot_, as only those of Marmot's own tables may; rename it
 ft | it is a virtual table, which can have no triggers, so what the application writes to it stays on this node; fill it by triggers of an ordinary table, or exclude it
 external | it is a full-text table that stores no content, so what the application writes to it stays on this node; remove its content option, or fill it by triggers of an ordinary table
-          stemmed | it is a full-text table that Marmot cannot write (no such tokenizer: german), so what the application writes to it stays on this node; use only built-in tokenizers, and neither compress nor locale
+          stemmed | it is a full-text table that Marmot cannot write (no such tokenizer: german), so what the application writes to it stays on this node; load its tokenizer with --load-extension, and use neither compress nor locale
           mixed | its trigger mixed_i writes a virtual table and an ordinary one, and only the first must happen again on every node; split it into two triggers
 collated | index collated_a uses the collation german that only the application knows; use BINARY, NOCASE or RTRIM in indexes
 geo_node | it looks like a part of the virtual table geo, whose module Marmot does not have; rename it if it is an ordinary table

@@ -101,6 +101,18 @@ class ExcludeTest {
   }
 
   @Test
+  void fullTextTableThatIsDroppedByHand_sendsNoDeletes() throws SQLException {
+    String create = "CREATE VIRTUAL TABLE f USING fts5(body)";
+    try (Replica a = Replica.open(directory, 1, create, "INSERT INTO f VALUES('a'),('b')")) {
+      a.store.sendDocumentsIf(() -> true);
+      assertThat(a.run("DROP TABLE f").capture()).isEmpty();
+      a.run(create, "INSERT INTO f VALUES('a')");
+
+      assertThat(a.capture().orElseThrow().rows()).map(RowImage::tombstone).containsExactly(false);
+    }
+  }
+
+  @Test
   void tablesOfOtherReplicators_areLeftOut() throws SQLException {
     try (Replica a =
         Replica.open(
