@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.db.Ownership;
+import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.schema.Soundness;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,7 +146,9 @@ final class FileCheck {
     List<String> old =
         texts(
             "SELECT name FROM main.sqlite_schema WHERE type IN ('table','trigger')"
-                + " AND name GLOB '__marmot__*' ORDER BY name LIMIT 5");
+                + " AND name GLOB '__marmot__*' AND name<>'"
+                + HashTable.NAME
+                + "' ORDER BY name LIMIT 5");
     if (!old.isEmpty()) {
       findings.problem(
           FILE,

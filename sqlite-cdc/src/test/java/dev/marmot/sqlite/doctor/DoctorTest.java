@@ -299,6 +299,14 @@ class DoctorTest {
   }
 
   @Test
+  void replicatedFullTextTable_isNoProblem() throws SQLException {
+    Path file = file("CREATE VIRTUAL TABLE f USING fts5(v)");
+    SqliteReplicaStore.open(file, StoreOptions.defaults("n1")).close();
+
+    assertThat(whats(examine(file), Level.PROBLEM)).isEmpty();
+  }
+
+  @Test
   void fileThatIsNone_saysSo() throws IOException {
     Path file =
         Files.writeString(directory.resolve("x.db"), "not a database, but long enough".repeat(99));

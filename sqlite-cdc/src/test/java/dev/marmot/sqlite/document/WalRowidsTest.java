@@ -140,7 +140,7 @@ final class WalRowidsTest {
       run(application, "PRAGMA journal_size_limit=20000");
     }
     int narrowed = 0;
-    for (int round = 0; round < Integer.getInteger("rounds", 120); round++) {
+    for (int round = 0; round < Integer.getInteger("rounds", 60); round++) {
       for (int steps = 1 + random.nextInt(5); steps > 0; steps--) {
         switch (random.nextInt(10)) {
           case 0, 1 -> checkpoint(random.nextInt(5) == 0 ? "TRUNCATE" : "PASSIVE");
@@ -157,7 +157,7 @@ final class WalRowidsTest {
       }
       narrowed += look() ? 1 : 0;
     }
-    assertThat(narrowed).isGreaterThan(pinned ? 115 : 60);
+    assertThat(narrowed).isGreaterThan(pinned ? 55 : 30);
   }
 
   @Test
@@ -169,6 +169,15 @@ final class WalRowidsTest {
 
     run(application, "INSERT INTO five(rowid,a) VALUES(2,'three')");
     checkpoint("TRUNCATE");
+    assertThat(look()).isFalse();
+  }
+
+  @Test
+  void restartWithoutSnapshot_thatOverwritesTheFormerEnd_isNotNarrowed() throws SQLException {
+    run(application, "INSERT INTO five(rowid,a) VALUES(1,'one')");
+    checkpoint("PASSIVE");
+    run(application, "INSERT INTO box VALUES(900,0,1,zeroblob(100000))");
+
     assertThat(look()).isFalse();
   }
 

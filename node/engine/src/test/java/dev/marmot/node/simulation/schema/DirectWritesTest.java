@@ -7,8 +7,12 @@ import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.content.TableHash;
+import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.Adoption;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,10 +39,11 @@ class DirectWritesTest {
     TEXTS
   };
 
+  @TempDir Path place;
   private PlainFileTrial trial;
 
   @BeforeEach
-  void start(@TempDir Path place) throws SQLException {
+  void start() throws SQLException {
     trial = new PlainFileTrial(place);
     trial.step(1, FIVE + "; INSERT INTO f(rowid, a) VALUES(1,'red cat'),(2,'blue dog')");
   }
@@ -236,6 +241,43 @@ class DirectWritesTest {
     trial.node(1).store().sendDocumentsIf(() -> true);
     trial.rest();
     trial.assertNodes(TEXTS);
+    assertNothingLost();
+  }
+
+  @Test
+  void restoredBackup_givesItsDocumentsToAllNodes() throws SQLException {
+    SqliteReplicaStore store = trial.node(1).store();
+    SqliteSnapshot backup;
+    try (StagedReplica staged = store.stage()) {
+      backup = (SqliteSnapshot) staged.seal();
+    }
+    for (String change : List.of("DELETE FROM f WHERE rowid=1", "ALTER TABLE f RENAME TO g")) {
+      trial.writeOnly(2, "INSERT INTO f(rowid, a) VALUES(3,'later');" + change);
+      trial.rest();
+      var unused =
+          SchemaRestore.run(
+              place.resolve("n1.db"), backup, TablePatterns.NONE, place.resolve("former.db"));
+      var unusedToo = store.restore(backup, false);
+      trial.rest();
+      trial.assertNodes(TEXTS, "SELECT rowid, rank FROM f('red')");
+    }
+    assertThat(lost(3)).contains("DELETED later");
+  }
+
+  @Test
+  void adoptedFile_takesTheClustersDocuments_andSendsNone() throws SQLException {
+    trial.step(1, "INSERT INTO p(a) VALUES(1)");
+    trial.node(3).kill();
+    trial.writeOnly(
+        3, "DELETE FROM f WHERE rowid=1; REPLACE INTO f(rowid, a) VALUES(2,'x'),(3,'y')");
+    assertThat(Adoption.adopt(place.resolve("n3.db"))).isTrue();
+    trial.step(1, "INSERT INTO p(a) VALUES(2)");
+    trial.node(3).start();
+    assertThat(trial.node(3).install(trial.node(1))).isTrue();
+    trial.rest();
+
+    trial.assertNodes(TEXTS);
+    assertThat(hash(3)).isEqualTo(hash(1));
     assertNothingLost();
   }
 
