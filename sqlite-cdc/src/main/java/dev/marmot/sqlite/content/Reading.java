@@ -76,6 +76,8 @@ public final class Reading implements AutoCloseable {
   }
 
   /**
+   * Begins the read transaction.
+   *
    * @param documents whether the rows of full-text and R-Tree tables replicate
    */
   public static Reading open(Path database, TablePatterns excluded, boolean documents)

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 public final class DocumentTables {
   private static final String STAYS = "so what the application writes to it stays on this node; ";
 
-  /** Such a table has no trigger to hold a number. Counting from 1 never reaches this one. */
+  /** Such a table has no trigger to hold a number. Its hash gives one, far from all others. */
   private static final long FIRST_NUMBER = 1L << 38;
 
   private DocumentTables() {}
