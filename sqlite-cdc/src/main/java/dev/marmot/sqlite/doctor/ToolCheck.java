@@ -54,6 +54,11 @@ final class ToolCheck {
               "its schema check at startup rejects Marmot's tables",
               "it has no filter, so do not replicate this file"));
 
+  private static final int JDBC_COLUMNS = 500;
+
+  /** With room to spare: the change log grows with the widest key. */
+  private static final int OWN_COLUMNS = 100;
+
   private ToolCheck() {}
 
   /** A tool that compares the file's whole schema with the one that it expects. */
@@ -73,9 +78,24 @@ final class ToolCheck {
         findings.warning(Topic.TOOL, tool.name(), tool.what(), tool.advice());
       }
     }
+    columns(schema, findings);
     for (String table : tables) {
       OtherReplicators.owner(table).ifPresent(owner -> leftOut(table, owner, findings));
       LockTables.owner(table).ifPresent(owner -> lock(table, owner, schema, findings));
+    }
+  }
+
+  /** sqlite-jdbc lists all columns in one compound SELECT, of which SQLite allows 500 terms. */
+  private static void columns(DatabaseSchema schema, Findings findings) {
+    int columns =
+        schema.tables().values().stream()
+            .mapToInt(table -> table.key().size() + table.columns().size())
+            .sum();
+    if (columns > JDBC_COLUMNS - OWN_COLUMNS && columns <= JDBC_COLUMNS) {
+      findings.note(
+          "Hibernate",
+          "with Marmot's tables the file may have over 500 columns, which sqlite-jdbc cannot list at once",
+          "set hibernate.hbm2ddl.jdbc_metadata_extraction_strategy=individually");
     }
   }
 
