@@ -2,6 +2,7 @@ package dev.marmot.sqlite.hooks;
 
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.DocumentTables;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,11 +59,12 @@ public final class HookTables {
                 """
             SELECT max(
               ifnull((SELECT max(next_id) FROM main.__marmot_hooks), 1),
-              ifnull((SELECT max(abs(tbl) %% %d) FROM main.__marmot_change_log), 0) + 1,
+              ifnull((SELECT max(abs(tbl) %% %1$d) FROM main.__marmot_change_log
+                WHERE abs(tbl) %% %1$d < %2$d), 0) + 1,
               ifnull((SELECT max(CAST(substr(name, 10) AS INTEGER)) FROM main.sqlite_schema
                 WHERE type='trigger' AND name GLOB '__marmot_[0-9]*'), 0) + 1)
             """
-                    .formatted(HookSql.RESENT));
+                    .formatted(HookSql.RESENT, DocumentTables.FIRST_NUMBER));
     Statements.execute(connection, "DELETE FROM main.__marmot_hooks");
     Statements.execute(connection, "INSERT INTO main.__marmot_hooks VALUES(" + (next + 1) + ")");
     newestId = next;

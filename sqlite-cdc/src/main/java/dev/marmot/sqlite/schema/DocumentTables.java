@@ -23,7 +23,7 @@ public final class DocumentTables {
   private static final String STAYS = "so what the application writes to it stays on this node; ";
 
   /** Such a table has no trigger to hold a number. Its hash gives one, far from all others. */
-  private static final long FIRST_NUMBER = 1L << 38;
+  public static final long FIRST_NUMBER = 1L << 38;
 
   private DocumentTables() {}
 
