@@ -38,6 +38,7 @@ public record NodeConfig(
     PeerSecurity security,
     Retained retained,
     FeedConfig feed,
+    AvailabilityConfig availability,
     Optional<OtlpTarget> otlp,
     Map<String, String> options,
     List<String> notes) {
@@ -75,6 +76,7 @@ public record NodeConfig(
         security,
         retained,
         feed,
+        availability,
         otlp,
         options,
         notes);

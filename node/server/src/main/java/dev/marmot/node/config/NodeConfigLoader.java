@@ -117,6 +117,7 @@ public final class NodeConfigLoader {
     ReplicationConfig replication = replication();
     FeedOptions feedOptions = new FeedOptions(values, environment);
     FeedConfig feed = feedOptions.read(replication.schema());
+    AvailabilityConfig availability = AvailabilityConfig.read(values);
     values.flag("verbose", false);
     oneOf("log-level", "error", "warn", "info", "debug");
     oneOf("log-format", "text", "json");
@@ -139,6 +140,7 @@ public final class NodeConfigLoader {
         peers,
         retained,
         feed,
+        availability,
         otlp,
         options,
         notes);

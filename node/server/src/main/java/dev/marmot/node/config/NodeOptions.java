@@ -92,6 +92,7 @@ public final class NodeOptions {
     addresses(spec);
     security(spec);
     more(spec);
+    AvailabilityConfig.describe(spec);
     FeedSpec.describe(spec);
     return spec;
   }

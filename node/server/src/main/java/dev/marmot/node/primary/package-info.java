@@ -1,0 +1,8 @@
+/**
+ * Which node may write: the election of a primary, its lease, and handovers. Others use {@link
+ * dev.marmot.node.primary.WriteAccess}. The decisions are made on the thread {@code n1-primary}.
+ */
+@NullMarked
+package dev.marmot.node.primary;
+
+import org.jspecify.annotations.NullMarked;
