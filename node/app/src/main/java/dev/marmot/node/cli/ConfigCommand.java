@@ -93,8 +93,9 @@ final class ConfigCommand {
       JsonObject object = new JsonObject();
       all.forEach(
           (name, set) -> {
-            table.row(name, set.value(), set.source());
-            object.put(name, JsonObject.of("value", set.value(), "from", set.source()));
+            String value = NodeOptions.shown(name, set.value());
+            table.row(name, value, set.source());
+            object.put(name, JsonObject.of("value", value, "from", set.source()));
           });
       StringBuilder text = new StringBuilder();
       table.appendTo(text);

@@ -1,8 +1,10 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.RunningNode;
+import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlPlane;
@@ -45,6 +47,9 @@ final class RunCommand implements Callable<Integer> {
       return CleanupCommand.cleanup(environment, DatabaseOption.existing(file));
     }
     Map<String, String> values = settings(options).values();
+    if (savesSnapshot(values)) {
+      values.remove(ExecConfig.OPTION);
+    }
     LogSetup.beforeFirstLine(values);
     NodeConfig config = NodeConfigLoader.load(values, environment.variables());
     LogSetup.checked(values);
@@ -68,7 +73,7 @@ final class RunCommand implements Callable<Integer> {
     log.atInfo()
         .addKeyValue("version", Version.current())
         .addKeyValue("node", config.self())
-        .addKeyValue("options", options)
+        .addKeyValue("options", NodeOptions.shown(options))
         .log("node starting");
     config.notes().forEach(note -> log.atWarn().log(note));
     // The pane first: whoever probes it must not kill a node that brings its database.
@@ -83,13 +88,17 @@ final class RunCommand implements Callable<Integer> {
           .ifPresent(member -> log.atInfo().addKeyValue("member", member).log("joining"));
       try (RunningNode node = environment.launcher().start(now, starting::progress)) {
         starting.became(node.control());
-        if (options.getOrDefault("save-snapshot", "").matches("true|1")) {
+        if (savesSnapshot(options)) {
           saveSnapshot(node.control());
         } else {
           awaitEnd(log, config, pane, node);
         }
       }
     }
+  }
+
+  private static boolean savesSnapshot(Map<String, String> options) {
+    return options.getOrDefault("save-snapshot", "").matches("true|1");
   }
 
   /** The node catches up first, for which it needs a majority. */

@@ -1,18 +1,21 @@
 package dev.marmot.node.config;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Who writes, and what runs around the application. Immutable.
  *
  * @param election this node's part in choosing a primary
+ * @param exec the application that this node supervises
  */
-public record AvailabilityConfig(ElectionConfig election) {
+public record AvailabilityConfig(ElectionConfig election, Optional<ExecConfig> exec) {
   static void describe(List<NodeOptions.Option> spec) {
     ElectionConfig.describe(spec);
+    ExecConfig.describe(spec);
   }
 
   static AvailabilityConfig read(ConfigValues values) {
-    return new AvailabilityConfig(ElectionConfig.read(values));
+    return new AvailabilityConfig(ElectionConfig.read(values), ExecConfig.read(values));
   }
 }

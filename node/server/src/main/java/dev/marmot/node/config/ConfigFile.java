@@ -56,6 +56,9 @@ public final class ConfigFile {
               || (value instanceof Collection<?> list
                   && list.stream().anyMatch(ConfigFile::isNested))) {
             faults.add(new ConfigFault(name, "must be a value, not a section", file.toString()));
+          } else if (value instanceof Collection && name.equals(ExecConfig.OPTION)) {
+            faults.add(
+                new ConfigFault(name, "must be one command line, not a list", file.toString()));
           } else {
             values.put(name, text(value));
           }

@@ -43,7 +43,7 @@ public record NodeConfig(
     Map<String, String> options,
     List<String> notes) {
   public NodeConfig {
-    options = Map.copyOf(options);
+    options = Map.copyOf(NodeOptions.shown(options));
     notes = List.copyOf(notes);
   }
 

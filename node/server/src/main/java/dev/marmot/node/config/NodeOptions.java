@@ -16,7 +16,9 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The options of a node: flags, variables, file keys and help all follow from them. Stateless. */
@@ -56,6 +58,18 @@ public final class NodeOptions {
         .map(Option::name)
         .filter(name -> !NOT_IN_FILES.contains(name))
         .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /** The value of an option as logs and reports show it: a command line may hold secrets. */
+  public static String shown(String name, String value) {
+    return name.equals(ExecConfig.OPTION) ? "set" : value;
+  }
+
+  /** Applies {@link #shown(String, String)} to each. */
+  public static Map<String, String> shown(Map<String, String> options) {
+    Map<String, String> shown = new TreeMap<>(options);
+    shown.replaceAll(NodeOptions::shown);
+    return shown;
   }
 
   /** In the order of the help text. */

@@ -1,6 +1,7 @@
 package dev.marmot.node.embed;
 
 import dev.marmot.node.config.ConfigFault;
+import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.InvalidConfigException;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
@@ -30,6 +31,9 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
           "pane-tls-cert",
           "pane-tls-key",
           "pane-client-ca",
+          "exec",
+          "exec-grace",
+          "exec-env",
           "follow",
           "log-level",
           "log-format",
@@ -45,7 +49,9 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
       throw new InvalidConfigException(
           List.of(new ConfigFault(SECOND_SQLITE, "must be true or false", second)));
     }
-    NodeConfig config = NodeConfigLoader.load(values, environment);
+    Map<String, String> effective = new TreeMap<>(values);
+    effective.remove(ExecConfig.OPTION); // the application would start itself
+    NodeConfig config = NodeConfigLoader.load(effective, environment);
     List<String> warnings = new ArrayList<>(config.notes());
     Set<String> known = NodeOptions.names();
     for (String name : values.keySet()) {

@@ -1,0 +1,77 @@
+package dev.marmot.node.config;
+
+import dev.marmot.node.units.Durations;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The application that this node supervises. Immutable.
+ *
+ * @param command a shell command line; may hold secrets
+ * @param grace how long the application may take to exit at a handover or shutdown
+ * @param passed variables that the application gets although they are Marmot's
+ */
+public record ExecConfig(String command, Duration grace, Set<String> passed) {
+  /** The option that holds the command. */
+  public static final String OPTION = "exec";
+
+  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
+  private static final Duration LONGEST_GRACE = Duration.ofHours(1);
+
+  public ExecConfig {
+    passed = Set.copyOf(passed);
+  }
+
+  static void describe(List<NodeOptions.Option> spec) {
+    NodeOptions.value(
+        spec,
+        OPTION,
+        "COMMAND",
+        "Run and supervise the application; with --writers primary, only on the primary.");
+    NodeOptions.value(
+        spec,
+        "exec-grace",
+        "TIME",
+        "Time from SIGTERM to SIGKILL at a handover or shutdown; default 5s.");
+    NodeOptions.values(
+        spec,
+        "exec-env",
+        "NAME,...",
+        "Pass these to the application; by default it inherits neither AUTH_KEY nor MARMOT_*.");
+  }
+
+  static Optional<ExecConfig> read(ConfigValues values) {
+    Duration grace = values.read("exec-grace", ExecConfig::grace).orElse(DEFAULT_GRACE);
+    Set<String> passed = values.read("exec-env", ExecConfig::names).orElse(Set.of());
+    Optional<String> command = values.given(OPTION);
+    if (command.filter(text -> text.isEmpty() || text.indexOf(0) >= 0).isPresent()) {
+      values.fault(OPTION, "must be a command line, such as 'gitea web'", "");
+    }
+    return command.map(text -> new ExecConfig(text, grace, passed));
+  }
+
+  private static Duration grace(String text) {
+    Duration grace = Durations.parse(text);
+    if (grace.compareTo(LONGEST_GRACE) > 0) {
+      throw new IllegalArgumentException("must be at most 1h");
+    }
+    return grace;
+  }
+
+  private static Set<String> names(String text) {
+    List<String> names = Stream.of(text.split(",", -1)).map(String::strip).toList();
+    if (!names.stream().allMatch(name -> name.matches("[A-Za-z_]\\w*"))) {
+      throw new IllegalArgumentException("must be names of variables, separated by commas");
+    }
+    return Set.copyOf(names);
+  }
+
+  /** Without the command. */
+  @Override
+  public String toString() {
+    return "ExecConfig[grace=%s, passed=%s]".formatted(grace, passed);
+  }
+}

@@ -1,0 +1,50 @@
+package dev.marmot.node.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ExecConfigTest {
+  private static NodeConfig load(String... pairs) {
+    Map<String, String> options =
+        new HashMap<>(Map.of("node-id", "1", "db-path", "app.db", "bind", "127.0.0.1:8610"));
+    for (int at = 0; at < pairs.length; at += 2) {
+      options.put(pairs[at], pairs[at + 1]);
+    }
+    return NodeConfigLoader.load(options, Map.of());
+  }
+
+  @Test
+  void command_isKeptButNeverShown() {
+    NodeConfig config = load("exec", "serve --password=hunter2", "exec-env", "AUTH_KEY, B");
+
+    assertThat(config.availability().exec())
+        .contains(
+            new ExecConfig(
+                "serve --password=hunter2", Duration.ofSeconds(5), Set.of("AUTH_KEY", "B")));
+    assertThat(config.options()).containsEntry("exec", "set");
+    assertThat(config.toString()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void badValues_areAllReported() {
+    assertThatThrownBy(() -> load("exec", " ", "exec-grace", "2h", "exec-env", "A=1"))
+        .hasMessageContainingAll("must be a command line", "at most 1h", "names of variables");
+  }
+
+  @Test
+  void listInFile_isRefused(@TempDir Path folder) throws IOException {
+    Path file = Files.writeString(folder.resolve("marmot.yaml"), "exec: [gitea, web]");
+
+    assertThatThrownBy(() -> ConfigFile.read(file)).hasMessageContaining("not a list");
+  }
+}
