@@ -46,6 +46,14 @@ public interface ApplyTarget {
     return true;
   }
 
+  /**
+   * Present from {@link SnapshotTarget#discardUnsent} until a snapshot at this position or later is
+   * installed, also across restarts. Thread-safe.
+   */
+  default OptionalLong awaitedSnapshot() {
+    return OptionalLong.empty();
+  }
+
   /** A look at the file without a transaction. */
   Outlook outlook();
 

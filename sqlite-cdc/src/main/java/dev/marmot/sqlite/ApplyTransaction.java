@@ -80,6 +80,17 @@ public interface ApplyTransaction extends AutoCloseable {
 
   void minEpoch(int origin, long epoch);
 
+  /** A term begins. */
+  default void writerTerm(WriterTerm term) {
+    throw new UnsupportedOperationException("cannot begin a term: this store keeps none");
+  }
+
+  /** Whether rows or schema changes of this file are not in the order log yet. */
+  default boolean hasUnsent() {
+    throw new UnsupportedOperationException(
+        "cannot look for unsent commits: this store keeps no terms");
+  }
+
   void addWriters(WriterEntry entry);
 
   /** Forgets writer entries below this position. */

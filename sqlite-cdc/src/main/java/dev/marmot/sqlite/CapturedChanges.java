@@ -36,6 +36,11 @@ public record CapturedChanges(
     checksums = List.copyOf(checksums);
   }
 
+  /** Whether it has rows or schema changes; the state of a search index is neither. */
+  public boolean hasCommits() {
+    return !rows.isEmpty() || schema.stream().anyMatch(part -> part.getSearchIndexes().isEmpty());
+  }
+
   /** The same with other schema changes. */
   public CapturedChanges with(List<SchemaPart> other) {
     return new CapturedChanges(

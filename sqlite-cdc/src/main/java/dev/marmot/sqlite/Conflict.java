@@ -91,6 +91,8 @@ public record Conflict(
      * ordered later, has got another key.
      */
     RENUMBERED,
+    /** Its node had not sent it when it lost the right to write, or never had that right. */
+    ROLLED_BACK,
     /** Written by earlier versions: a local write that was not ordered yet stood in the way. */
     PENDING
   }

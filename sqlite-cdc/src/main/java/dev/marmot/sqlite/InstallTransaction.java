@@ -58,6 +58,11 @@ public interface InstallTransaction extends AutoCloseable {
 
   void minEpoch(int origin, long epoch);
 
+  /** Takes the snapshot's term, and with a single writer its AUTOINCREMENT sequences. */
+  default void writerTerm(WriterTerm term) {
+    throw new UnsupportedOperationException("cannot take a term: this store keeps none");
+  }
+
   /** The writer window becomes the snapshot's. */
   void replaceWriters();
 

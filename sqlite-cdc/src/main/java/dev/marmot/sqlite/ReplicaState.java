@@ -11,6 +11,7 @@ import java.util.Map;
  * @param last newest applied change set of each origin
  * @param minEpoch lowest live epoch of each origin
  * @param windowStart positions below this one are forgotten by the writer window
+ * @param writers which nodes may write
  */
 public record ReplicaState(
     long term,
@@ -19,13 +20,26 @@ public record ReplicaState(
     long schemaVersion,
     Map<Integer, LastApplied> last,
     Map<Integer, Long> minEpoch,
-    long windowStart) {
+    long windowStart,
+    WriterTerm writers) {
   /** An origin that is removed has this lowest epoch: no epoch of it is ever live again. */
   public static final long REMOVED = Long.MAX_VALUE;
 
   public ReplicaState {
     last = Map.copyOf(last);
     minEpoch = Map.copyOf(minEpoch);
+  }
+
+  /** Of a cluster that never had a primary. */
+  public ReplicaState(
+      long term,
+      long position,
+      long file,
+      long schemaVersion,
+      Map<Integer, LastApplied> last,
+      Map<Integer, Long> minEpoch,
+      long windowStart) {
+    this(term, position, file, schemaVersion, last, minEpoch, windowStart, WriterTerm.NONE);
   }
 
   /**

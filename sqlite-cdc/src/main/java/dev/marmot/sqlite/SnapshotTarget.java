@@ -25,4 +25,19 @@ public interface SnapshotTarget {
   default InstallTransaction install(Snapshot snapshot) {
     return install(snapshot, rows -> {});
   }
+
+  /**
+   * Copies the unsent commits that a snapshot lacks to the conflict log, and makes them pending no
+   * more, so that installing the snapshot removes them. Belongs to the applier thread.
+   */
+  default RolledBack discardUnsent(Snapshot snapshot, int self) {
+    throw new UnsupportedOperationException("cannot roll back: this store keeps no terms");
+  }
+
+  /**
+   * Makes the unsent rows lose against every write that they have not seen. On the applier thread.
+   */
+  default void weakenUnsent() {
+    throw new UnsupportedOperationException("cannot keep unsent rows: this store keeps no terms");
+  }
 }

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -81,7 +82,7 @@ final class LoggedAgain {
     for (Row row : sends ? rows : List.<Row>of()) {
       long number = row.table().id() + (row.resent() ? HookSql.RESENT : 0);
       try (CastQuery insert = ChangeLog.insertion(connection, number, row.key().size())) {
-        insert.bind(row.key()).update();
+        StandbyTrigger.bypass(connection, insert.bind(row.key())::update);
       }
     }
   }

@@ -207,6 +207,12 @@ public final class PendingKeys implements AutoCloseable {
     return empty && recent.isEmpty() && unread == null;
   }
 
+  boolean any() throws SQLException {
+    readNow();
+    lookAtTable();
+    return !areNone();
+  }
+
   public OptionalLong newestSeq(long table, byte[] key) throws SQLException {
     readNow();
     if (empty) {

@@ -1,14 +1,23 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.keys.KeyReservation;
+import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -19,34 +28,61 @@ import org.jspecify.annotations.Nullable;
 public final class ReservedKeys {
   private final Connection connection;
   private final SchemaTracker<TableWriter> tracker;
-  private final @Nullable KeyReservation keys;
+  private final Optional<KeyOwner> owner;
+
+  /** Largest deleted key of each table in this transaction. */
+  private final Map<String, Long> deleted = new HashMap<>();
+
+  private List<String> counted = List.of();
+  private @Nullable KeyReservation keys;
+
   private @Nullable TableSet<TableWriter> tables;
 
-  /**
-   * @param members all origins that the order log knows
-   */
   ReservedKeys(
       Connection connection,
       SchemaTracker<TableWriter> tracker,
       StoreOptions options,
-      Set<Integer> members)
+      ReplicaState state)
       throws SQLException {
     this.connection = connection;
     this.tracker = tracker;
-    this.keys = options.keysOf().map(owner -> new KeyReservation(connection, owner)).orElse(null);
+    this.owner = options.keysOf();
+
+    follow(state.writers());
     observe();
     if (keys != null) {
-      keys.members(members);
+      keys.members(state.minEpoch().keySet());
+    }
+  }
+
+  /** Starts or stops reserving. */
+  private void follow(WriterTerm term) throws SQLException {
+    boolean reserves = owner.filter(it -> it.reservesIn(term)).isPresent();
+    if (reserves && keys == null) {
+      keys = new KeyReservation(connection, owner.orElseThrow());
+      keys.tables(counted);
+    } else if (!reserves && keys != null) {
+      keys.close();
+      keys = null;
+    }
+  }
+
+  /** The single writer has used this key, so a later primary must not choose it again. */
+  void deleted(RowImage tombstone) {
+    if (counted.contains(tombstone.table())) {
+      tombstone.rowid().ifPresent(key -> deleted.merge(tombstone.table(), key, Math::max));
     }
   }
 
   /** Looks which keys the application has used. */
   void observe() throws SQLException {
+    deleted.clear();
+    if (tables != tracker.tables()) {
+      tables = tracker.tables();
+      counted = Autoincrement.tables(connection, tracker.tables().schema());
+    }
     if (keys != null) {
-      if (tables != tracker.tables()) {
-        tables = tracker.tables();
-        keys.tables(Autoincrement.tables(connection, tracker.tables().schema()));
-      }
+      keys.tables(counted);
       keys.observe();
     }
   }
@@ -79,11 +115,19 @@ public final class ReservedKeys {
   }
 
   /**
-   * Lets SQLite choose keys of this node next, whatever was written.
+   * Lets SQLite choose keys of this node next, whatever was written; with a single writer, the keys
+   * that it would choose in a plain file.
    *
    * @param members all origins that the order log knows
    */
-  void reserve(Set<Integer> members) throws SQLException {
+  void reserve(Set<Integer> members, WriterTerm before, WriterTerm term) throws SQLException {
+    follow(term);
+    if (term.hasOneWriter() && !before.hasOneWriter()) {
+      SequenceTable.release(connection);
+    }
+    for (Map.Entry<String, Long> table : deleted.entrySet()) {
+      SequenceTable.raise(connection, table.getKey(), table.getValue());
+    }
     if (keys != null) {
       keys.members(members);
       keys.reserve();

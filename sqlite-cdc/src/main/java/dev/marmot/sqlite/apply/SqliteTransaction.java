@@ -12,11 +12,14 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.bookkeeping.NextState;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.table.RowsRead;
@@ -76,6 +79,9 @@ public final class SqliteTransaction implements ApplyTransaction {
       return new RowWithoutTable(rows, written); // another table may have its name now
     }
     RowImage image = fit.apply(written);
+    if (image.tombstone() && next.writers.hasOneWriter()) {
+      side.keys().deleted(image);
+    }
     TableWriter table;
     try {
       table = side.tables().named(image.table());
@@ -210,6 +216,19 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public void writerTerm(WriterTerm term) {
+    next.writers = term;
+    open.run("save the term", () -> StoredTerm.save(side.connection(), term));
+  }
+
+  @Override
+  public boolean hasUnsent() {
+    return open.get(
+        "read the change log",
+        () -> side.pending().any() || SchemaMemory.hasPending(side.connection()));
+  }
+
+  @Override
   public void addWriters(WriterEntry entry) {
     writers.add(entry);
   }
@@ -243,7 +262,7 @@ public final class SqliteTransaction implements ApplyTransaction {
         () -> {
           side.books().add(writers);
           side.books().save(next.term, next.position, next.windowStart);
-          side.keys().reserve(next.minEpoch.keySet());
+          side.keys().reserve(next.minEpoch.keySet(), next.before.writers(), next.writers);
           if (neighbours > MANY_ROWS + others) {
             WriteSettings.trimCache(side.connection());
           }

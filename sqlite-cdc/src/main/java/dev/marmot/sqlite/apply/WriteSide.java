@@ -108,7 +108,7 @@ public final class WriteSide implements AutoCloseable {
             "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2"
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
     this.setBack = new SetBackCheck(connection, memory);
-    this.keys = new ReservedKeys(connection, tracker, options, memory.state().minEpoch().keySet());
+    this.keys = new ReservedKeys(connection, tracker, options, memory.state());
   }
 
   public static WriteSide open(

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
@@ -118,6 +119,7 @@ public final class Bookkeeping implements AutoCloseable {
     try (Query query = new Query(connection, "SELECT * FROM main.__marmot_epoch")) {
       query.forEach(row -> epochs.put((int) row.number(0), row.number(1)));
     }
+    WriterTerm writers = StoredTerm.load(connection);
     List<ReplicaState> state = new ArrayList<>();
     try (Query query =
         new Query(
@@ -134,7 +136,8 @@ public final class Bookkeeping implements AutoCloseable {
                       row.number(3),
                       last,
                       epochs,
-                      row.number(4))));
+                      row.number(4),
+                      writers)));
     }
     if (state.isEmpty()) {
       throw new SqliteReplicationException(

@@ -247,7 +247,8 @@ public final class BookkeepingMemory {
             known.schemaVersion(),
             known.last(),
             known.minEpoch(),
-            known.position() + 1);
+            known.position() + 1,
+            known.writers());
     try (Bookkeeping books = Bookkeeping.open(connection);
         Query place =
             new Query(
@@ -270,6 +271,9 @@ public final class BookkeepingMemory {
       }
       for (Map.Entry<String, String> entry : meta.entrySet()) {
         var unusedToo = value.bind(1, entry.getKey()).bind(2, entry.getValue()).update();
+      }
+      if (anew.writers().number() > 0) {
+        StoredTerm.save(connection, anew.writers());
       }
       books.forgetWritersBelow(anew.windowStart());
     }

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -114,7 +115,7 @@ public final class ChangeLog implements AutoCloseable {
               connection,
               "look again at rows that were too large",
               () -> {
-                statement.execute(move);
+                StandbyTrigger.bypass(connection, () -> statement.execute(move));
                 statement.execute("DELETE FROM main.__marmot_held_back");
                 return true;
               });
@@ -146,7 +147,7 @@ public final class ChangeLog implements AutoCloseable {
   /** Logs the key of one row of the log again; returns the new row. */
   public static long copy(Connection connection, long seq) throws SQLException {
     copy(connection, "abs(tbl)%" + HookSql.RESENT, seq);
-    return Statements.number(connection, "SELECT last_insert_rowid()");
+    return newest(connection);
   }
 
   /**
@@ -179,7 +180,7 @@ public final class ChangeLog implements AutoCloseable {
 
   private static void copy(Connection connection, String table, long seq) throws SQLException {
     try (Query copy = new Query(connection, copying(connection, table, "=?1"))) {
-      copy.bind(1, seq).update();
+      StandbyTrigger.bypass(connection, copy.bind(1, seq)::update);
     }
   }
 

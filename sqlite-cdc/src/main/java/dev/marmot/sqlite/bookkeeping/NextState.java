@@ -2,6 +2,7 @@ package dev.marmot.sqlite.bookkeeping;
 
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.WriterTerm;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -13,6 +14,7 @@ public final class NextState {
   public long term;
   public long position;
   public long windowStart;
+  public WriterTerm writers;
 
   public NextState(ReplicaState before) {
     this.before = before;
@@ -21,10 +23,18 @@ public final class NextState {
     this.term = before.term();
     this.position = before.position();
     this.windowStart = before.windowStart();
+    this.writers = before.writers();
   }
 
   public ReplicaState toState() {
     return new ReplicaState(
-        term, position, before.file(), before.schemaVersion(), last, minEpoch, windowStart);
+        term,
+        position,
+        before.file(),
+        before.schemaVersion(),
+        last,
+        minEpoch,
+        windowStart,
+        writers);
   }
 }

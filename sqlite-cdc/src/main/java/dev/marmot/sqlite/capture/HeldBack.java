@@ -131,7 +131,8 @@ public final class HeldBack implements AutoCloseable {
 
   /** Whether there are any; asked inside a transaction. */
   boolean any() throws SQLException {
-    return size.number(0) > 0;
+    count = (int) size.number(0); // a rollback may have removed them
+    return count > 0;
   }
 
   /** How many there are. Thread-safe. */

@@ -216,7 +216,25 @@ final class Differences implements AutoCloseable {
   /** Whatever the file lacked, it has now. */
   void forgetMustInstall() throws SQLException {
     Statements.execute(
-        connection, "DELETE FROM main.__marmot_meta WHERE key='" + Adoption.MUST_INSTALL + "'");
+        connection,
+        "DELETE FROM main.__marmot_meta WHERE key IN ('%s','%s')"
+            .formatted(Adoption.MUST_INSTALL, Adoption.ROLLBACK));
+  }
+
+  /** Gives the tables the sequences that they have in the snapshot. */
+  void takeSequences(List<String> names) throws SQLException {
+    for (String name : names) {
+      for (String sql :
+          List.of(
+              "DELETE FROM main.sqlite_sequence WHERE name=?1",
+              "INSERT INTO main.sqlite_sequence SELECT * FROM "
+                  + DifferenceSql.SNAPSHOT
+                  + ".sqlite_sequence WHERE name=?1")) {
+        try (Query query = new Query(connection, sql)) {
+          query.bind(1, name).update();
+        }
+      }
+    }
   }
 
   /** Replaces the rows of a bookkeeping table by the snapshot's. */

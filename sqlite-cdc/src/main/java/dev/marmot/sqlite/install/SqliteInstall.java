@@ -8,6 +8,7 @@ import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowMove;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
@@ -16,6 +17,7 @@ import dev.marmot.sqlite.bookkeeping.WriterHistory;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.kept.MovedRows;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.search.IndexFollower;
@@ -224,6 +226,21 @@ public final class SqliteInstall implements InstallTransaction {
   @Override
   public void minEpoch(int origin, long epoch) {
     transaction.minEpoch(origin, epoch);
+  }
+
+  @Override
+  public void writerTerm(WriterTerm term) {
+    transaction.writerTerm(term);
+    if (term.hasOneWriter()) {
+      transaction.run(
+          "take the sequences",
+          () -> {
+            List<String> tables =
+                new ArrayList<>(Autoincrement.tables(side.connection(), side.tables().schema()));
+            tables.retainAll(Autoincrement.tables(differences.reading()));
+            differences.takeSequences(tables);
+          });
+    }
   }
 
   @Override

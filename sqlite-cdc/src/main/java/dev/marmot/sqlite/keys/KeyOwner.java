@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.keys;
 
+import dev.marmot.sqlite.WriterTerm;
 import java.util.Set;
 
 /**
@@ -10,8 +11,9 @@ import java.util.Set;
  *     knows them
  * @param reserve how many keys it always has left in each table: so many rows can be inserted while
  *     Marmot does not run
+ * @param awaitsPrimary the first term is going to have a single writer
  */
-public record KeyOwner(int node, Set<Integer> founders, int reserve) {
+public record KeyOwner(int node, Set<Integer> founders, int reserve, boolean awaitsPrimary) {
   /** The reserve with which keys stay smallest. */
   public static final int LEAST_RESERVE = KeyRuns.SHORTEST / 2;
 
@@ -23,7 +25,17 @@ public record KeyOwner(int node, Set<Integer> founders, int reserve) {
     this(node, founders, LEAST_RESERVE);
   }
 
+  /** Of a cluster that begins with several writers. */
+  public KeyOwner(int node, Set<Integer> founders, int reserve) {
+    this(node, founders, reserve, false);
+  }
+
   public KeyOwner {
     founders = Set.copyOf(founders);
+  }
+
+  /** Whether the nodes need separate keys. */
+  public boolean reservesIn(WriterTerm term) {
+    return term.number() == 0 ? !awaitsPrimary : !term.hasOneWriter();
   }
 }

@@ -83,6 +83,24 @@ public final class SequenceTable implements AutoCloseable {
     }
   }
 
+  /** The same for good: nothing is reserved any more. */
+  public static void release(Connection connection) throws SQLException {
+    putBack(connection);
+    Statements.execute(connection, "DELETE FROM main.__marmot_sequence");
+  }
+
+  /** Counts a key as used; in a transaction. */
+  public static void raise(Connection connection, String table, long key) throws SQLException {
+    try (Query move =
+            new Query(connection, "UPDATE main.sqlite_sequence SET seq=max(seq,?2) WHERE name=?1");
+        Query begin =
+            new Query(connection, "INSERT INTO main.sqlite_sequence VALUES(?1,max(0,?2))")) {
+      if (move.bind(1, table).bind(2, key).update() == 0) {
+        begin.bind(1, table).bind(2, key).update();
+      }
+    }
+  }
+
   private static long largestKey(Connection connection, String table) throws SQLException {
     return Statements.number(connection, "SELECT max(rowid) FROM main." + Sql.quote(table));
   }

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PageCopy;
@@ -29,6 +30,10 @@ import java.util.UUID;
 /** Makes a copy of one node's file the file of another node. Pure functions of files. */
 public final class Adoption {
   public static final String MUST_INSTALL = "must_install";
+
+  /** Position of the earliest snapshot that completes a rollback. */
+  public static final String ROLLBACK = "rollback";
+
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
   private Adoption() {}
@@ -100,8 +105,8 @@ public final class Adoption {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
     statement.execute(
-        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s')"
-            .formatted(VersionPolicy.POLICY));
+        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s')"
+            .formatted(VersionPolicy.POLICY, StoredTerm.KEY));
   }
 
   /**

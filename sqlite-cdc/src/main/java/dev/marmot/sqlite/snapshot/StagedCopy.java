@@ -3,6 +3,7 @@ package dev.marmot.sqlite.snapshot;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.schema.VersionPolicy;
@@ -89,13 +90,13 @@ final class StagedCopy implements StagedReplica {
     return store.state().position();
   }
 
-  /** Of what the node kept in its file, only its cluster and its policy concern other nodes. */
+  /** Of what the node kept in its file, only cluster, policy and term concern other nodes. */
   private void mark() throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN");
       statement.execute(
-          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s')"
-              .formatted(VersionPolicy.POLICY));
+          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s')"
+              .formatted(VersionPolicy.POLICY, StoredTerm.KEY));
       statement.execute(
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));

@@ -26,6 +26,7 @@ import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.table.RowReader;
@@ -174,6 +175,7 @@ public final class Staging {
         Connection copy = open(file);
         boolean usable = false;
         try {
+          StandbyTrigger.set(copy, Optional.empty());
           // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
           Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
           usable = hooks.current(copy, reader.read(copy));

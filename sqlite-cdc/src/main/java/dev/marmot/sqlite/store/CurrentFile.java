@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -91,6 +92,16 @@ final class CurrentFile implements AutoCloseable {
         () -> {
           sides().status().meta(key, value);
           sides().memory().meta(key, value);
+          return true;
+        });
+  }
+
+  void refuseWrites(Optional<String> message) {
+    unmoved(
+        () -> {
+          sides()
+              .watch()
+              .run("set whether the application may write", () -> sides().refuseWrites(message));
           return true;
         });
   }

@@ -145,7 +145,7 @@ public record Placeholder(Path database, Path file) {
     try (Query objects =
         new Query(
             connection,
-            "SELECT type='table', name, sql FROM placeholder.sqlite_schema WHERE name GLOB '__marmot_*' ORDER BY type DESC, rowid")) {
+            "SELECT type='table', name, sql FROM placeholder.sqlite_schema WHERE name GLOB '__marmot_*' ORDER BY type<>'table', rowid")) {
       objects.forEach(
           row -> {
             String name = Sql.quote(row.text(1));

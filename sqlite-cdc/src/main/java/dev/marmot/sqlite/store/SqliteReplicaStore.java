@@ -13,6 +13,7 @@ import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
@@ -169,6 +170,27 @@ public final class SqliteReplicaStore implements ReplicaStore {
                     () ->
                         sides()
                             .install(from, file.get().staging(), options, file::begin, removing)));
+  }
+
+  @Override
+  public RolledBack discardUnsent(Snapshot snapshot, int self) {
+    file.follow();
+    return new UnsentCommits(file, database, options).discard(SqliteSnapshot.of(snapshot), self);
+  }
+
+  @Override
+  public void weakenUnsent() {
+    new UnsentCommits(file, database, options).weaken();
+  }
+
+  @Override
+  public OptionalLong awaitedSnapshot() {
+    return sides().memory().meta(Adoption.ROLLBACK).stream().mapToLong(Long::parseLong).findAny();
+  }
+
+  /** Makes the application's writes fail with a message, or succeed. On the applier's thread. */
+  public void refuseWrites(Optional<String> message) {
+    file.refuseWrites(message);
   }
 
   /**

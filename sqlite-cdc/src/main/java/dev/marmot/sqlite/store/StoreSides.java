@@ -25,6 +25,7 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.SqliteInstall;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.snapshot.Adoption;
@@ -157,6 +158,7 @@ record StoreSides(
 
   private void installed(ReplicaState now) {
     memory.forget(Adoption.MUST_INSTALL);
+    memory.forget(Adoption.ROLLBACK);
     committed(now);
   }
 
@@ -212,6 +214,24 @@ record StoreSides(
       }
       install.close(); // the application changed it again
     }
+  }
+
+  /** Makes the application's writes fail with a message, or succeed again. */
+  void refuseWrites(Optional<String> message) throws SQLException {
+    Connection connection = write.connection();
+    if (StandbyTrigger.is(connection, message)) {
+      return;
+    }
+    String what = "set whether the application may write";
+    Waiting.Action<Boolean> set =
+        () -> {
+          StandbyTrigger.set(connection, message);
+          return true;
+        };
+    var unused =
+        schema.isPresent()
+            ? schema.get().apply().writeOwnTables(what, set)
+            : Waiting.immediately(connection, what, set);
   }
 
   /**

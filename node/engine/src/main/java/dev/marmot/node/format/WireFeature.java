@@ -10,7 +10,10 @@ public enum WireFeature {
   UNFINISHED_RECORDS(3),
 
   /** Rows of full-text and R-Tree tables, which an older node would log as dropped. */
-  DOCUMENTS(3);
+  DOCUMENTS(3),
+
+  /** Terms in the order log, and the calls that elect a primary. */
+  PRIMARY(3);
 
   private final int format;
 

@@ -56,6 +56,10 @@ final class Replication implements AutoCloseable {
   private final Requests<List<Conflict>> lessons = new Requests<>();
   private final Requests<Runnable> tasks = new Requests<>();
 
+  // Confined to the applier's thread.
+  private long term = -1;
+  private boolean rollingBack;
+
   /** Opens an epoch; nothing is captured or applied before {@link #start}. */
   Replication(
       ReplicationParts parts, Watchers watchers, OrderedLogs logs, BooleanSupplier leadsOrderLog) {
@@ -152,6 +156,10 @@ final class Replication implements AutoCloseable {
   private long send() {
     long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     long wakeAt = guard.told(() -> origin.step(now));
+    if (origin.withholds() && !applier.fencing().isDue()) {
+      applier.fencing().suspect();
+      applierLoop.wake();
+    }
     maintenance.step(now);
     return Math.max(0, Math.min(IDLE_MILLIS, wakeAt - now));
   }
@@ -179,6 +187,7 @@ final class Replication implements AutoCloseable {
     BooleanSupplier step = () -> applier.step(rhythm.isIdle() ? pace.rowsWhenIdle() : pace.rows());
     BooleanSupplier guarded = () -> guard.told(() -> ownWrites.step(step));
     if (rests || !parts.doubt().apply(() -> parts.breaker().run(guarded))) {
+      noteTerm();
       ownWrites.reserveKeys(rhythm::awaitPause);
       settle();
       return IDLE_MILLIS;
@@ -198,6 +207,18 @@ final class Replication implements AutoCloseable {
   private void decided() {
     parts.waiters().changed();
     originLoop.wake();
+    noteTerm();
+  }
+
+  private void noteTerm() {
+    long number = applier.state().writers().number();
+    boolean due = applier.fencing().isDue();
+    if (number != term || due != rollingBack) {
+      term = number;
+      rollingBack = due;
+      parts.waiters().changed();
+      watchers.term().run();
+    }
   }
 
   /** Writes what waits in memory once nobody else writes, or when it has waited for long. */
@@ -272,12 +293,26 @@ final class Replication implements AutoCloseable {
     origin.propose(fence);
   }
 
-  /** Completes when everything that is committed in the file now is ordered and applied here. */
-  CompletionStage<Long> flush() {
+  /**
+   * Completes when everything that is committed in the file now is ordered and applied here.
+   *
+   * @param receipt from {@link Fencing#receipt}; the flush fails once it does not hold
+   */
+  CompletionStage<Long> flush(BooleanSupplier receipt) {
     return origin
         .newestSeq()
-        .thenCompose(seq -> parts.waiters().when(state -> seq == 0 || covers(state, seq)))
-        .thenApply(ReplicaState::position);
+        .thenCompose(
+            seq ->
+                parts
+                    .waiters()
+                    .when(state -> seq == 0 || covers(state, seq) || !receipt.getAsBoolean()))
+        .thenApply(
+            state -> {
+              if (!receipt.getAsBoolean()) {
+                throw new RolledBackException(parts.self());
+              }
+              return state.position();
+            });
   }
 
   private boolean covers(ReplicaState state, long seq) {

@@ -2,6 +2,7 @@ package dev.marmot.node.replication;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.apply.ApplierOptions;
+import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.apply.HeldRetry;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
@@ -47,6 +48,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private volatile Consumer<RuntimeException> onOlderCopy = failure -> {};
   private volatile Runnable onEntry = () -> {};
   private volatile Runnable onBehind = () -> {};
+  private volatile Runnable onTerm = () -> {};
   private volatile SchemaHold hold = SchemaHold.none();
   private volatile Timings timings = Timings.NONE;
   private volatile long newestEntry = LogPosition.NONE.index();
@@ -155,7 +157,12 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * @param leadsOrderLog whether this node is the one that looks after the others' epochs now
    */
   public void start(OrderedLogs logs, BooleanSupplier leadsOrderLog) {
-    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings);
+    Runnable term =
+        () -> {
+          onTerm.run();
+          onBehind.run();
+        };
+    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, term);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
     running = replication;
     replication.start();
@@ -241,13 +248,16 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    */
   public OptionalLong snapshotNeeded() {
     long own = look(replication -> Floors.needed(replication.logs()), -1L);
-    long needed = Math.max(own, parts.skips().needed());
+    OptionalLong rollback = fencing().map(Fencing::snapshotNeeded).orElse(OptionalLong.empty());
+    long needed = Math.max(Math.max(own, parts.skips().needed()), rollback.orElse(-1));
     long position = state().position();
     if (parts.doubt().any()) {
       long migration = mismatch().map(ChecksumMismatchException::position).orElse(position);
       return OptionalLong.of(Math.max(needed, Math.max(position, migration)));
     }
-    return needed > position ? OptionalLong.of(needed) : OptionalLong.empty();
+    return needed > position || rollback.isPresent()
+        ? OptionalLong.of(needed)
+        : OptionalLong.empty();
   }
 
   /** The last migration that gave another result here than at its author. */
@@ -276,7 +286,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   /** Begins a snapshot of this node; it belongs to the calling thread. */
   public Donation donate(Donation.Purpose purpose) {
     Replication replication = running("make a snapshot");
-    if (parts.doubt().any()) {
+    if (parts.doubt().any() || replication.applier().fencing().isDue()) {
       throw new NotStartedException(
           "cannot make a snapshot: node "
               + parts.self()
@@ -311,7 +321,27 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
 
   /** Completes when everything that is committed in the file now is ordered and applied here. */
   public CompletionStage<Long> flush() {
-    return ask("flush", Replication::flush);
+    return flush(receipt());
+  }
+
+  /** The same, but fails if commits were rolled back since the receipt was taken. */
+  public CompletionStage<Long> flush(BooleanSupplier receipt) {
+    return ask("flush", replication -> replication.flush(receipt));
+  }
+
+  /** See {@link Fencing#receipt}. */
+  public BooleanSupplier receipt() {
+    return fencing().map(Fencing::receipt).orElse(() -> false);
+  }
+
+  /** Empty before {@link #start}. */
+  public Optional<Fencing> fencing() {
+    return look(replication -> Optional.of(replication.applier().fencing()), Optional.empty());
+  }
+
+  /** Sets who is woken when a term begins, or a rollback begins or ends. Call before the start. */
+  public void onTerm(Runnable wake) {
+    onTerm = wake;
   }
 
   /** Completes when this node's file stands at this position or later. */

@@ -11,9 +11,11 @@ import java.util.function.Consumer;
  * @param olderCopy that the file was set back
  * @param hold of schema changes before they are made
  * @param timings of every step, on any thread
+ * @param term that a term has begun, or a rollback has begun or ended
  */
 record Watchers(
     BiConsumer<Fence, Long> fence,
     Consumer<RuntimeException> olderCopy,
     SchemaHold hold,
-    Timings timings) {}
+    Timings timings,
+    Runnable term) {}

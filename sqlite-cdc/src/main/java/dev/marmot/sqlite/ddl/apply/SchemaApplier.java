@@ -12,6 +12,8 @@ import dev.marmot.sqlite.hooks.Hooks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Gives a file the schema changes of other nodes (docs/internals/schema.md#applying). Confined to
@@ -75,7 +77,20 @@ public final class SchemaApplier {
   }
 
   /** Creates or removes tables of Marmot's own: the application's schema stays the known one. */
-  private <T> T writeOwnTables(String what, Waiting.Action<T> action) throws SQLException {
+  public <T> T writeOwnTables(String what, Waiting.Action<T> action) throws SQLException {
+    return write(what, action, UnaryOperator.identity());
+  }
+
+  /** The file's schema stays, until a snapshot replaces it; its unsent changes are never sent. */
+  public void forgetPending() throws SQLException {
+    while (!gate.known().pending().isEmpty()) {
+      gate.awaitSettled();
+      var unused = write("roll back a schema change", () -> true, known -> known.with(List.of()));
+    }
+  }
+
+  private <T> T write(String what, Waiting.Action<T> action, UnaryOperator<KnownFile> change)
+      throws SQLException {
     gate.lock();
     try {
       T result =
@@ -87,7 +102,7 @@ public final class SchemaApplier {
                 boolean asKnown = Header.read(connection).equals(before.header());
                 T made = action.run();
                 if (asKnown) {
-                  KnownFile after = before.with(Header.read(connection));
+                  KnownFile after = change.apply(before).with(Header.read(connection));
                   SchemaMemory.save(connection, after);
                   gate.expect(after);
                 }

@@ -2,8 +2,10 @@ package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
@@ -89,10 +91,13 @@ final class DifferingKeys implements AutoCloseable {
                 columnsOf("d"),
                 columnsOf("__marmot_change_log"),
                 HookSql.POSSIBLE));
-    Statements.execute(
-        connection,
-        "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,tbl,%1$s FROM %2$s"
-            .formatted(columns, TABLE, HookSql.MARK));
+    try (Query insert =
+        new Query(
+            connection,
+            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,tbl,%1$s FROM %2$s"
+                .formatted(columns, TABLE, HookSql.MARK))) {
+      StandbyTrigger.bypass(connection, insert::update);
+    }
   }
 
   @Override

@@ -323,7 +323,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     HashTable.createIfMissing(connection, schema);
     // A table that was made anew goes on behind its largest key, which belongs to any node.
     // Comparing its rows may take long, and the application inserts others meanwhile.
-    if (options.keysOf().isPresent()) {
+    if (options.keysOf().filter(owner -> owner.reservesIn(memory.state().writers())).isPresent()) {
       KeyReservation.once(
           connection, options.keysOf().get(), schema, memory.state().minEpoch().keySet());
     }

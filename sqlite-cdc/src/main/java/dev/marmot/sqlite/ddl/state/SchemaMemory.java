@@ -50,6 +50,12 @@ public final class SchemaMemory {
     return found.stream().findFirst();
   }
 
+  /** Whether the file has schema changes that are not in the order log yet. */
+  public static boolean hasPending(Connection connection) throws SQLException {
+    return Statements.number(connection, "SELECT EXISTS(SELECT 1 FROM main.__marmot_schema_change)")
+        != 0;
+  }
+
   /** Replaces what was known. In a transaction. */
   public static void save(Connection connection, KnownFile file) throws SQLException {
     TriggerMarker.advance(connection);

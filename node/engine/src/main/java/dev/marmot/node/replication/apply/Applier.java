@@ -49,6 +49,7 @@ public final class Applier {
   private final HeldRetry heldRetry;
   private final Echoes echoes;
   private final Migrations migrations;
+  private final Fencing fencing;
   private @Nullable WriterWindow window;
   private long heldNanos;
   private long freedNanos;
@@ -75,6 +76,7 @@ public final class Applier {
     this.rules = rules;
     this.planner = new Planner(logs, chunks, rules);
     this.observer = observer;
+    this.fencing = new Fencing(self, store, rules);
     this.heldRetry = new HeldRetry(store, observer::writing);
     this.echoes = new Echoes(self, store, maxRows, rules);
     this.migrations =
@@ -91,6 +93,14 @@ public final class Applier {
 
   /** The same with another number of rows after which the transaction takes no further entry. */
   public boolean step(int mostRows) {
+    try {
+      return fencing.allowsStep() && applyNext(mostRows);
+    } catch (Fencing.RollbackDue e) {
+      return false;
+    }
+  }
+
+  private boolean applyNext(int mostRows) {
     echoes.look();
     boolean retried = retryHeld();
     heldNanos = retried ? heldRetry.heldNanos() : 0;
@@ -164,6 +174,11 @@ public final class Applier {
    */
   public ReplicaState state() {
     return echoes.state();
+  }
+
+  /** Thread-safe. */
+  public Fencing fencing() {
+    return fencing;
   }
 
   /** For how long something has waited in memory to be written. */
@@ -259,9 +274,11 @@ public final class Applier {
     settleAll();
     ReplicaState mine = store.state();
     ReplicaState theirs = snapshot.state();
-    if (theirs.position() < mine.position() || (theirs.position() == mine.position() && !anew)) {
+    long needed = fencing.snapshotNeeded().orElse(mine.position() + (anew ? 0 : 1));
+    if (theirs.position() < needed) {
       return false;
     }
+    fencing.beforeInstall(file, snapshot);
     WriterWindow writers =
         new WriterWindow(rules.windowKeys(), file.writers(snapshot), theirs.windowStart());
     chunks.breakHolds();
@@ -271,6 +288,7 @@ public final class Applier {
       new InstallRules(tx, writers, self, rules).install(mine, theirs);
       tx.commit();
     }
+    fencing.installed();
     chunks.dropSettled();
     return true;
   }
@@ -317,6 +335,7 @@ public final class Applier {
             : behind.isEmpty() && !keepsAside ? store.beginEchoes() : store.begin()) {
       batch = new Batch(tx, new RowRules(tx, writers, self, store.state().file(), rules), writers);
       batch.echoes(waited, keepsAside);
+      fencing.check(tx, behind);
       behind.forEach(batch::apply);
       batch.finish();
       batch.askAboutRemovals(observer, migration == null ? List.of() : migration.finish());

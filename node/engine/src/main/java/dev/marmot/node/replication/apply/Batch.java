@@ -69,6 +69,8 @@ final class Batch {
         if (open.epoch() == ReplicaState.REMOVED) {
           tx.forgetMoves(open.origin(), Long.MAX_VALUE);
         }
+      } else if (action instanceof Action.BeginTerm begin) {
+        tx.writerTerm(begin.term());
       } else if (action instanceof Action.Fire fire) {
         rowRules.apply(fire.changes(), entry.index(), slot++);
         note(fire.changes());

@@ -160,7 +160,8 @@ final class Echoes {
             now.schemaVersion(),
             last,
             now.minEpoch(),
-            now.windowStart());
+            now.windowStart(),
+            now.writers());
   }
 
   /** For how long the oldest of them has waited. */

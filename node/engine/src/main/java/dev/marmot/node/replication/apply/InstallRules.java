@@ -47,6 +47,9 @@ final class InstallRules {
       keepLocal(key, mine, theirs);
     }
     tx.replaceRows(rules.keep(Rule.INSTALL_PARKS));
+    if (theirs.writers().number() > 0) {
+      tx.writerTerm(theirs.writers());
+    }
     tx.uniteConflicts();
     tx.position(theirs.term(), theirs.position());
   }

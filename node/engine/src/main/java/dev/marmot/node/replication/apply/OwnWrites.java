@@ -107,8 +107,7 @@ public final class OwnWrites {
       if (read instanceof OrderedLogs.Entry found) {
         EntryParser.orderLogEntry(scanned, found.bytes()).stream()
             .flatMap(entry -> entry.getItemsList().stream())
-            .filter(OrderItem::hasRecord)
-            .forEach(item -> note(item.getRecord(), applied));
+            .forEach(item -> note(item, applied));
       }
     }
     return newestForeign > applied
@@ -116,14 +115,15 @@ public final class OwnWrites {
         || requested.getAsBoolean();
   }
 
-  private void note(Record record, long applied) {
+  private void note(OrderItem item, long applied) {
+    Record record = item.getRecord();
     if (record.hasFence()) {
       fenceSeenNanos = newestFence > applied ? fenceSeenNanos : System.nanoTime();
       newestFence = scanned;
     }
     boolean changes =
         record.getChunks() > 0 || !record.getInlineRows().isEmpty() || record.getSchemaCount() > 0;
-    if (changes && record.getId().getOrigin() != self) {
+    if (item.hasTerm() || (changes && record.getId().getOrigin() != self)) {
       newestForeign = scanned;
     }
   }

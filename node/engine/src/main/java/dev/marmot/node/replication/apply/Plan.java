@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.Fence;
+import dev.marmot.sqlite.WriterTerm;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -31,7 +32,10 @@ public record Plan(List<Entry> entries) {
     return entries.stream().mapToInt(Entry::rows).sum();
   }
 
-  /** Whether it has something to do that is always alone: a fence, or a change of the schema. */
+  /**
+   * Whether it has something to do that is always alone: a fence, a term, or a change of the
+   * schema.
+   */
   boolean standsAlone() {
     return actions().anyMatch(Action::standsAlone);
   }
@@ -57,6 +61,7 @@ public record Plan(List<Entry> entries) {
     /** Whether no other entry is applied in the same transaction. */
     default boolean standsAlone() {
       return this instanceof Fire
+          || this instanceof BeginTerm
           || (this instanceof Apply apply
               && !(apply.changes().schema().isEmpty() && apply.changes().checksums().isEmpty()));
     }
@@ -66,6 +71,9 @@ public record Plan(List<Entry> entries) {
 
     /** Fires a fence, which is a change set without rows. */
     record Fire(ChangeSet changes, Fence fence) implements Action {}
+
+    /** Changes which nodes may write. */
+    record BeginTerm(WriterTerm term) implements Action {}
 
     /** Raises the lowest live epoch of an origin. */
     record OpenEpoch(int origin, long epoch) implements Action {}

@@ -146,14 +146,12 @@ public final class Planner {
   }
 
   /**
-   * Whether it has a fence or changes the schema, which is done before any row. Whether that is
-   * accepted does not matter: it may depend on what the entry says before it.
+   * Whether it has a fence or a term, or changes the schema, which is done before any row. Whether
+   * that is accepted does not matter: it may depend on what the entry says before it.
    */
   private static boolean standsAlone(OrderLogEntry entry) {
     return entry.getItemsList().stream()
-        .filter(OrderItem::hasRecord)
-        .map(OrderItem::getRecord)
-        .anyMatch(EntryBuilder::standsAlone);
+        .anyMatch(item -> item.hasTerm() || EntryBuilder.standsAlone(item.getRecord()));
   }
 
   /** Empty when something is missing that comes later, or with a snapshot. */
@@ -172,6 +170,16 @@ public final class Planner {
   private Optional<List<Action>> actions(OrderState order, long index, OrderLogEntry entry) {
     List<Action> actions = new ArrayList<>();
     for (OrderItem item : entry.getItemsList()) {
+      if (item.hasTerm()) {
+        order
+            .beginTerm(item.getTerm())
+            .ifPresent(
+                ended -> {
+                  ended.forEach((node, epoch) -> actions.add(new Action.OpenEpoch(node, epoch)));
+                  actions.add(new Action.BeginTerm(order.writers()));
+                });
+        continue;
+      }
       if (item.hasEpoch()) {
         long opened =
             item.getEpoch().getRemoved() ? ReplicaState.REMOVED : item.getEpoch().getEpoch();

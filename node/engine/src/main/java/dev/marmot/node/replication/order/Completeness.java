@@ -45,7 +45,9 @@ public final class Completeness {
         EntryParser.orderLogEntry(index, bytes)
             .map(OrderLogEntry::getItemsList)
             .orElse(List.of())) {
-      if (item.hasEpoch()) {
+      if (item.hasTerm()) {
+        var unused = order.beginTerm(item.getTerm());
+      } else if (item.hasEpoch()) {
         var unused =
             order.openEpoch(
                 item.getEpoch().getOrigin(),

@@ -90,7 +90,7 @@ public final class DecidedAhead implements Supplier<ReplicaState> {
     long term = from.term();
     while (index < newest) {
       OrderedLogs.Read read = logs.read(LogId.ORDER, index + 1);
-      if (read instanceof OrderedLogs.Unavailable) {
+      if (read instanceof OrderedLogs.Unavailable || beginsTerm(index + 1, read)) {
         break;
       }
       index++;
@@ -107,8 +107,17 @@ public final class DecidedAhead implements Supplier<ReplicaState> {
             from.schemaVersion(),
             decisions.last,
             decisions.epochs,
-            from.windowStart()),
+            from.windowStart(),
+            from.writers()),
         decisions.schema);
+  }
+
+  /** Only the applier can tell whether this file may pass a term. */
+  private static boolean beginsTerm(long index, OrderedLogs.Read read) {
+    return read instanceof OrderedLogs.Entry found
+        && EntryParser.orderLogEntry(index, found.bytes()).stream()
+            .flatMap(entry -> entry.getItemsList().stream())
+            .anyMatch(OrderItem::hasTerm);
   }
 
   /** Which change sets are accepted, and which epochs are open. */

@@ -2,9 +2,11 @@ package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.sqlite.WriterTerm;
 import java.util.List;
 
 /** Builds entries of the order log. */
@@ -31,8 +33,21 @@ public final class EntryBuilder {
         .toByteString();
   }
 
+  /** The entry that begins the term after this one. */
+  public static ByteString term(WriterTerm before, int primary, boolean standbyWrites) {
+    NewTerm.Builder next =
+        NewTerm.newBuilder()
+            .setNumber(before.number() + 1)
+            .setPrimary(primary)
+            .setStandbyWrites(standbyWrites);
+    return order(List.of(OrderItem.newBuilder().setTerm(next).build()));
+  }
+
   /** The lowest format that has the item's fields: a node that does not know it stops there. */
   private static int format(OrderItem item) {
+    if (item.hasTerm()) {
+      return WireFeature.PRIMARY.format();
+    }
     if (item.getRecord().getUnfinished()) {
       return WireFeature.UNFINISHED_RECORDS.format();
     }

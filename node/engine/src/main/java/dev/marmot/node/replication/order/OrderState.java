@@ -1,11 +1,14 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.WriterTerm;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What the order log has decided up to some entry: the newest change set and the lowest live epoch
@@ -16,11 +19,13 @@ public final class OrderState {
   private final Map<Integer, LastApplied> last;
   private final Map<Integer, Long> minEpoch;
   private final ProtocolRules rules;
+  private WriterTerm writers;
 
   public OrderState(ReplicaState committed, ProtocolRules rules) {
     last = new HashMap<>(committed.last());
     minEpoch = new HashMap<>(committed.minEpoch());
     this.rules = rules;
+    writers = committed.writers();
   }
 
   /** Acceptance: a function of the order log alone. */
@@ -48,6 +53,40 @@ public final class OrderState {
   /** Returns the origin's lowest live epoch after an Epoch item. */
   public long openEpoch(int origin, long epoch) {
     return minEpoch.merge(origin, epoch, Math::max);
+  }
+
+  /**
+   * Begins a term, unless another one came first.
+   *
+   * @return the new lowest live epoch of each node that it fences; empty if it has no effect
+   */
+  public Optional<Map<Integer, Long>> beginTerm(NewTerm item) {
+    if (item.getNumber() != writers.number() + 1 && rules.keep(Rule.TERMS_FOLLOW)) {
+      return Optional.empty();
+    }
+    WriterTerm next =
+        new WriterTerm(item.getNumber(), item.getPrimary(), item.getStandbyWrites(), Map.of());
+    Map<Integer, Long> fenced = new HashMap<>(writers.fenced());
+    Map<Integer, Long> ended = new HashMap<>();
+    minEpoch.forEach(
+        (node, epoch) -> {
+          boolean deposed =
+              node == writers.primary() && next.hasPrimary() && node != next.primary();
+          if (epoch != ReplicaState.REMOVED
+              && (deposed || (writers.mayWrite(node) && !next.mayWrite(node)))) {
+            fenced.put(node, next.number());
+            if (rules.keep(Rule.TERM_ENDS_EPOCHS)) {
+              ended.put(node, EpochNumber.ending(epoch));
+            }
+          }
+        });
+    minEpoch.putAll(ended);
+    writers = new WriterTerm(next.number(), next.primary(), next.standbyWrites(), fenced);
+    return Optional.of(ended);
+  }
+
+  public WriterTerm writers() {
+    return writers;
   }
 
   LastApplied last(int origin) {

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.sqlite.codec.Slicer;
+import java.util.EnumSet;
 import java.util.ServiceLoader;
 import java.util.Set;
 
@@ -144,6 +145,25 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** Bytes that are no entry have no effect, on every node. */
     PASS_OVER_UNREADABLE,
     /** A record of an origin that never opened an epoch has no effect. */
-    RECORDS_OF_MEMBERS
+    RECORDS_OF_MEMBERS,
+    /** A term has an effect only if it follows the present one. */
+    TERMS_FOLLOW,
+    /** A term ends the epoch of each node that it fences. */
+    TERM_ENDS_EPOCHS,
+    /** A standby sends no rows and no schema changes. */
+    STANDBY_SENDS_NOTHING,
+    /** A node with unsent commits does not apply the term that fences it. */
+    FENCED_NODE_STOPS,
+    /** A standby with unsent commits applies nothing. */
+    STANDBY_STOPS,
+    /** A snapshot from behind such a term removes the unsent commits, too. */
+    INSTALL_ROLLS_BACK,
+    /** No commit is confirmed that a rollback may have removed. */
+    ROLLBACK_FAILS_RECEIPTS;
+
+    /** Those that matter only in a cluster with a primary. */
+    public static Set<Rule> ofTerms() {
+      return EnumSet.range(TERMS_FOLLOW, ROLLBACK_FAILS_RECEIPTS);
+    }
   }
 }

@@ -70,6 +70,7 @@ public final class Origin {
   private Attempt hello = new Attempt();
   private RecordSender recordSender;
   private boolean splitting;
+  private boolean withholds;
   private long gatherUntil = Long.MIN_VALUE;
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
@@ -130,6 +131,7 @@ public final class Origin {
    */
   public long step(long now) {
     proposals.handle(now);
+    withholds = false;
     ReplicaState state = decided.get();
     long live = state.minEpochOf(self);
     if (live == ReplicaState.REMOVED) {
@@ -223,10 +225,16 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
+    boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
+    withholds = standby && captured.get().hasCommits();
+    if (withholds) {
+      return false;
+    }
     if (rules.keep(Rule.SYNC_BEFORE_SENDING)) {
       store.sync(); // sent implies durable here
     }
-    CapturedChanges changes = withoutSent(captured.get());
+    CapturedChanges changes =
+        standby ? captured.get().with(List.of()) : withoutSent(captured.get());
     boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
     flight.add(cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines));
     number++; // not before: a number without a change set would be a gap for ever
@@ -297,6 +305,11 @@ public final class Origin {
   /** Asks for a fence; it is proposed as a change set of this node. Thread-safe. */
   public void propose(Fence fence) {
     proposals.later(now -> fences.add(fence));
+  }
+
+  /** Whether the last step found commits that a standby must not send. */
+  public boolean withholds() {
+    return withholds;
   }
 
   /** How often a change set was cut off because of its size. Thread-safe. */

@@ -1,0 +1,189 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.Plan.Action;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ApplyTarget;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.RolledBack;
+import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.SnapshotTarget;
+import dev.marmot.sqlite.WriterTerm;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps commits that may not be sent any more from meeting the order log's rows. The node stops
+ * applying, and a snapshot rolls them back (docs/internals/protocol.md#terms-of-a-primary). Belongs
+ * to the applier thread; the public methods that only ask are thread-safe.
+ */
+public final class Fencing {
+  private static final Logger log = LoggerFactory.getLogger(Fencing.class);
+  private static final long NEVER = Long.MIN_VALUE;
+
+  private final int self;
+  private final ApplyTarget store;
+  private final ProtocolRules rules;
+
+  /** Raised before commits are removed. */
+  private final AtomicLong generation = new AtomicLong();
+
+  private final AtomicLong rows = new AtomicLong();
+  private volatile boolean due;
+  private volatile boolean suspect;
+  private volatile Optional<Rollback> last = Optional.empty();
+  private long waivedThrough = NEVER;
+
+  /** A finished rollback. Immutable. */
+  public record Rollback(RolledBack commits, long nanos) {}
+
+  /** Ends an apply transaction. */
+  static final class RollbackDue extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private RollbackDue() {
+      super("unsent commits must be rolled back", null, false, false);
+    }
+  }
+
+  Fencing(int self, ApplyTarget store, ProtocolRules rules) {
+    this.self = self;
+    this.store = store;
+    this.rules = rules;
+  }
+
+  /** Whether nothing is applied until a snapshot is installed. */
+  public boolean isDue() {
+    return due || store.awaitedSnapshot().isPresent();
+  }
+
+  /** The earliest position of that snapshot. */
+  public OptionalLong snapshotNeeded() {
+    return isDue()
+        ? OptionalLong.of(Math.max(store.state().position(), store.awaitedSnapshot().orElse(-1)))
+        : OptionalLong.empty();
+  }
+
+  /** Holds for as long as everything that the file shows from now on stays in it. */
+  public BooleanSupplier receipt() {
+    long begun = generation.get();
+    boolean sound = !isDue();
+    return () -> (sound && generation.get() == begun) || !rules.keep(Rule.ROLLBACK_FAILS_RECEIPTS);
+  }
+
+  /** Rows rolled back by this process. */
+  public long rows() {
+    return rows.get();
+  }
+
+  public Optional<Rollback> last() {
+    return last;
+  }
+
+  /** The origin has found commits on a standby. Thread-safe. */
+  public void suspect() {
+    suspect = true;
+  }
+
+  /** Call before each step; returns whether it may go on. */
+  boolean allowsStep() {
+    if (suspect && !isDue()) {
+      suspect = false;
+      try (ApplyTransaction tx = store.begin()) {
+        if (mustBeClean(List.of()) && tx.hasUnsent()) {
+          begin();
+        }
+      }
+    }
+    return !isDue();
+  }
+
+  /** Call in the transaction, before the entries are applied. */
+  void check(ApplyTransaction tx, List<Plan.Entry> entries) {
+    if (!entries.isEmpty() && mustBeClean(entries) && tx.hasUnsent()) {
+      begin();
+      throw new RollbackDue();
+    }
+  }
+
+  private boolean mustBeClean(List<Plan.Entry> entries) {
+    WriterTerm now = store.state().writers();
+    Optional<WriterTerm> next =
+        entries.stream()
+            .limit(1)
+            .flatMap(entry -> entry.actions().stream())
+            .filter(Action.BeginTerm.class::isInstance)
+            .map(action -> ((Action.BeginTerm) action).term())
+            .findAny();
+    if (!store.hasPendingRows() || isWaived(next, entries)) {
+      return false;
+    }
+    return now.mayWrite(self)
+        ? next.filter(term -> !now.keepsCommits(self, term)).isPresent()
+            && rules.keep(Rule.FENCED_NODE_STOPS)
+        : rules.keep(Rule.STANDBY_STOPS);
+  }
+
+  /** A waiver lasts until the first term that was ordered after it. */
+  private boolean isWaived(Optional<WriterTerm> next, List<Plan.Entry> entries) {
+    if (waivedThrough == NEVER || next.isEmpty() || entries.get(0).index() <= waivedThrough) {
+      return waivedThrough != NEVER;
+    }
+    waivedThrough = NEVER;
+    return next.get().mayWrite(self);
+  }
+
+  private void begin() {
+    due = true;
+    generation.incrementAndGet();
+    log.atWarn()
+        .addKeyValue("position", store.state().position())
+        .log("this node may not send its last commits: they will be rolled back");
+  }
+
+  /** Call before a snapshot is installed. */
+  void beforeInstall(SnapshotTarget file, Snapshot snapshot) {
+    boolean kept = store.state().writers().keepsCommits(self, snapshot.state().writers());
+    if (!isDue() && (kept || !rules.keep(Rule.INSTALL_ROLLS_BACK))) {
+      return;
+    }
+    due = true;
+    generation.incrementAndGet();
+    RolledBack commits = file.discardUnsent(snapshot, self);
+    if (!commits.isEmpty()) {
+      rows.addAndGet(commits.rows());
+      last = Optional.of(new Rollback(commits, System.nanoTime()));
+      log.atWarn()
+          .addKeyValue("rows", commits.rows())
+          .addKeyValue("schemaChanges", commits.schemaChanges())
+          .addKeyValue("copy", commits.copy().map(String::valueOf).orElse("none"))
+          .log("unsent commits rolled back; see marmot conflicts --reason ROLLED_BACK");
+    }
+  }
+
+  void installed() {
+    due = false;
+    waivedThrough = NEVER;
+  }
+
+  /**
+   * The operator lets the unsent commits stay.
+   *
+   * @param committed newest index of the order log
+   */
+  public void waive(SnapshotTarget file, long committed) {
+    if (store.awaitedSnapshot().isPresent()) {
+      throw new IllegalStateException(
+          "cannot keep the unsent commits: their rollback has begun, and needs a snapshot; start another node that has a database");
+    }
+    file.weakenUnsent();
+    waivedThrough = committed;
+    due = false;
+    log.atWarn().log("unsent commits kept by the operator");
+  }
+}
