@@ -1,7 +1,6 @@
 package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
@@ -96,7 +95,7 @@ final class Assembly {
   }
 
   /** Builds all parts, and starts them. */
-  ControlPlane assemble(Consumer<String> progress) throws IOException {
+  NodeControl assemble(Consumer<String> progress) throws IOException {
     Claim claim = parts.add(Claim.of(config));
     NodeDirectory directory = claim.directory();
     new FormatOneMigration(config, directory).run(progress);
@@ -125,6 +124,8 @@ final class Assembly {
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     handlers.putAll(dealer.handlers());
     handlers.putAll(RollCall.handlers(config, identity, store::state, dealer::history));
+    Availability availability = new Availability(config, parts, replicator);
+    handlers.putAll(availability.handlers());
     RaftNode raft =
         parts.add(
             RatisNode.open(
@@ -139,7 +140,15 @@ final class Assembly {
     directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
     late.peers().complete(peers);
-    NodeParts node = new NodeParts(config, identity, store, replicator, raft, peers);
+    NodeParts node =
+        new NodeParts(
+            config,
+            identity,
+            store,
+            replicator,
+            raft,
+            peers,
+            availability.start(store, raft, format));
     return serve(
         node, new Opened(directory, prepared, first, readings, schemas, feed), late, meters);
   }
@@ -154,7 +163,7 @@ final class Assembly {
       Feed feed) {}
 
   /** Builds and starts what needs the other nodes. */
-  private ControlPlane serve(NodeParts node, Opened opened, LateParts late, Meters meters)
+  private NodeControl serve(NodeParts node, Opened opened, LateParts late, Meters meters)
       throws IOException {
     RaftNode raft = node.raft();
     Replicator replicator = node.replicator();

@@ -2,6 +2,7 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.discovery.Discovery;
 import dev.marmot.node.start.FromStore;
 import dev.marmot.proto.v1.ControlGrpc;
@@ -32,7 +33,7 @@ public final class Node implements RunningNode {
   private final Parts parts = new Parts();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  private final ControlPlane control;
+  private final NodeControl control;
 
   private Node(NodeConfig config, Consumer<String> progress) throws IOException {
     try {
@@ -110,6 +111,7 @@ public final class Node implements RunningNode {
   @Override
   public synchronized void close() {
     if (!ended.isDone()) {
+      control.primaries().leave();
       handOver();
     }
     parts.close();

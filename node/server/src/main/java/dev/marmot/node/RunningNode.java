@@ -14,7 +14,7 @@ public interface RunningNode extends AutoCloseable {
    */
   void awaitTermination() throws InterruptedException;
 
-  /** Hands leadership to other nodes, for two seconds at most, then stops. Idempotent. */
+  /** Hands over the primary role and its Raft leaders, then stops. Idempotent. */
   @Override
   void close();
 }

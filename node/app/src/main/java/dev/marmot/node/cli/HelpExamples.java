@@ -30,6 +30,14 @@ final class HelpExamples {
       marmot config show /etc/marmot/marmot.yaml
       # Turn a replica back into a plain SQLite file.
       marmot cleanup app.db
+      # Show who writes, and who could take over.
+      marmot primary
+      # Hand over before you restart the primary's server.
+      marmot primary move 2
+      # Continue after the only other server was lost for good.
+      marmot primary keep-unsent
+      # Let only one node write.
+      marmot writers primary
       # Show the local node.
       marmot status
       # Show another node, as JSON.

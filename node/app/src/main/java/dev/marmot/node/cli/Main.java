@@ -132,6 +132,8 @@ public final class Main implements Runnable {
     Map<String, Supplier<Object>> all = new LinkedHashMap<>();
     all.put("run", () -> RunCommand.spec(environment));
     all.put("status", () -> new StatusCommand(environment));
+    all.put("primary", () -> PrimaryCommand.line(environment));
+    all.put("writers", () -> new WritersCommand(environment));
     all.put("barrier", () -> new BarrierCommand(environment));
     all.put("top", () -> new TopCommand(environment));
     all.put("position", () -> new PositionCommand(environment));

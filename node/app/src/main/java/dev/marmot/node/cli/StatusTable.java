@@ -24,6 +24,7 @@ final class StatusTable {
         .row("  version", status.getVersion())
         .row("  format", format(status))
         .row("  database", status.getDatabase())
+        .row("  writers", status.hasPrimary() ? PrimaryCommand.words(status.getPrimary()) : "-")
         .row(
             "  position",
             index(status.getPositionIndex())

@@ -23,6 +23,11 @@ public interface ControlPlane {
   /** Whether the process does its work at all; false only when a restart would help. */
   boolean alive();
 
+  /** Whether this node is the primary and accepts writes. */
+  default boolean isPrimary() {
+    return false;
+  }
+
   /** The measurements of this node, in the text format of Prometheus. It may read the file. */
   String metrics();
 

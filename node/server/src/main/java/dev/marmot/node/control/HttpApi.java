@@ -62,6 +62,11 @@ final class HttpApi {
             HttpMethod.GET,
             (request, calls) -> calls.onPool(ControlPlane::readiness).thenApply(HttpApi::ready)));
     routes.put(
+        "/primary",
+        new Route(
+            HttpMethod.GET,
+            (request, calls) -> calls.onPool(ControlPlane::isPrimary).thenApply(HttpApi::primary)));
+    routes.put(
         "/metrics",
         new Route(
             HttpMethod.GET,
@@ -133,7 +138,10 @@ final class HttpApi {
 
   /** Whether anybody may ask for a path. */
   static boolean isOpen(String path) {
-    return path.equals("/healthz") || path.equals("/readyz") || Page.isOpen(path);
+    return path.equals("/healthz")
+        || path.equals("/readyz")
+        || path.equals("/primary")
+        || Page.isOpen(path);
   }
 
   void handle(HttpServerRequest request, PaneCalls calls) {
@@ -187,6 +195,10 @@ final class HttpApi {
 
   private static Reply alive(boolean alive) {
     return Reply.of(alive ? 200 : 503, new JsonObject().put("alive", alive));
+  }
+
+  private static Reply primary(boolean serving) {
+    return Reply.of(serving ? 200 : 503, new JsonObject().put("primary", serving));
   }
 
   private static Reply ready(Readiness readiness) {

@@ -13,6 +13,7 @@ import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.MovePrimaryRequest;
 import dev.marmot.proto.v1.PositionRequest;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
@@ -162,6 +163,29 @@ public final class Marmot implements AutoCloseable {
   }
 
   /**
+   * Tells whether this node is the primary and accepts writes. Does not block.
+   *
+   * @return false on a standby, during a handover, and when all nodes write
+   */
+  public boolean isPrimary() {
+    checkRunning();
+    return node.control().isPrimary();
+  }
+
+  /**
+   * Blocks until another node has taken over as the primary; no commit is lost.
+   *
+   * @param to id of the new primary
+   * @throws ControlException {@link Kind#INVALID} if the cluster has no primary or no such member;
+   *     {@link Kind#UNAVAILABLE} if that node cannot take over now; {@link Kind#UNKNOWN_OUTCOME} if
+   *     it has not within ten seconds
+   */
+  public void movePrimary(int to) {
+    var unused =
+        call(ControlGrpc.getMovePrimaryMethod(), MovePrimaryRequest.newBuilder().setTo(to).build());
+  }
+
+  /**
    * Blocks until every transaction that was committed on any node before this call is visible in
    * this node's file, and this node's commits are on the others. All nodes must be reachable.
    *
@@ -181,7 +205,8 @@ public final class Marmot implements AutoCloseable {
    * @return a position that includes those commits; pass it to {@link #await} on another node to
    *     read them there
    * @throws ControlException {@link Kind#TIMEOUT} if they are not ordered in time. They stay in the
-   *     file and replicate later, so retry this call, not the transaction
+   *     file and replicate later, so retry this call, not the transaction. {@link Kind#FAILED} if
+   *     this node lost the primary role and rolled commits back within the last minute
    */
   public long position() {
     return call(ControlGrpc.getPositionMethod(), PositionRequest.getDefaultInstance())
@@ -276,7 +301,8 @@ public final class Marmot implements AutoCloseable {
    * blocks until its threads have let go of the file. Idempotent.
    *
    * <p>It does not wait for unsent commits; call {@link #position} first for that. They, and
-   * whatever the application writes later, replicate after the next start.
+   * whatever the application writes later, replicate after the next start. A primary first sends
+   * its commits and hands over, if another node can take over.
    */
   @Override
   public void close() {

@@ -39,6 +39,7 @@ final class StateMeters {
     schema();
     node();
     conflictArchive();
+    primary();
     file("marmot.database", database, "Size of the SQLite file");
     file(
         "marmot.wal",
@@ -86,6 +87,21 @@ final class StateMeters {
     counter("marmot.applied.rows", "Rows applied", StatusReply::getAppliedRows);
     counter("marmot.applied.change.sets", "Change sets applied", StatusReply::getAppliedChangeSets);
     counter("marmot.splits", "Change sets split because of their size", s -> s.getSplits());
+  }
+
+  private void primary() {
+    gauge(
+        "marmot.primary",
+        "1 if this node is the primary and accepts writes",
+        s -> s.getPrimary().getServing() && s.getPrimary().getPrimary() == s.getNode() ? 1 : 0);
+    gauge(
+        "marmot.primary.term",
+        "Term; increases with each new primary",
+        s -> s.getPrimary().getTerm());
+    counter(
+        "marmot.rolled.back.rows",
+        "Unsent rows rolled back",
+        s -> s.getPrimary().getRolledBackRows());
   }
 
   private void conflictArchive() {

@@ -1,5 +1,6 @@
 package dev.marmot.node.start;
 
+import dev.marmot.node.config.ElectionConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.identity.NodeDirectory;
@@ -37,6 +38,11 @@ final class FileOptions {
         config.raft().members().stream()
             .map(member -> member.id().value())
             .collect(Collectors.toSet());
-    return new KeyOwner(config.self().value(), members, config.replication().keyReserve());
+    ElectionConfig election = config.availability().election();
+    return new KeyOwner(
+        config.self().value(),
+        members,
+        config.replication().keyReserve(),
+        election.onePrimary() && !election.standbyWrites());
   }
 }

@@ -158,6 +158,12 @@ public final class Starting implements ControlPlane {
   }
 
   @Override
+  public boolean isPrimary() {
+    ControlPlane now = node;
+    return now != null && now.isPrimary();
+  }
+
+  @Override
   public boolean alive() {
     ControlPlane now = node;
     return now == null || now.alive();

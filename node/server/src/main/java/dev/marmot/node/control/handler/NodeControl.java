@@ -7,6 +7,9 @@ import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
+import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.primary.WriteAccess.View;
+import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.runtime.LongWork;
@@ -64,11 +67,17 @@ public final class NodeControl implements ControlPlane {
             node.replicator()::state,
             node.replicator()::reached,
             this::obstacle);
-    PositionHandler positions = new PositionHandler(node.replicator());
+    PositionHandler positions =
+        new PositionHandler(node.config().self().value(), node.replicator());
     ConflictsHandler conflicts = new ConflictsHandler(node.store());
     RemovalsHandler removals = new RemovalsHandler(node);
+    PrimaryHandler primary = new PrimaryHandler(node);
     this.handlers =
         feed.handlers()
+            .on(ControlGrpc.getPrimaryMethod(), primary::show)
+            .on(ControlGrpc.getMovePrimaryMethod(), primary::move)
+            .on(ControlGrpc.getKeepUnsentMethod(), primary::keepUnsent)
+            .on(ControlGrpc.getSetWritersMethod(), primary::set)
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .on(ControlGrpc.getBarrierMethod(), new BarrierHandler(barrier)::pass)
             .on(ControlGrpc.getPositionMethod(), positions::position)
@@ -112,6 +121,10 @@ public final class NodeControl implements ControlPlane {
     feed.changes(request, batches);
   }
 
+  public Primaries primaries() {
+    return node.primaries();
+  }
+
   /** What this node tells the others of itself. */
   public NodeSummary summary() {
     return summaries.summary();
@@ -129,6 +142,12 @@ public final class NodeControl implements ControlPlane {
   @Override
   public boolean alive() {
     return !node.replicator().failed() && !node.replicator().wedged();
+  }
+
+  @Override
+  public boolean isPrimary() {
+    View view = node.primaries().view();
+    return view.role() == WriterRole.PRIMARY && view.serving();
   }
 
   @Override

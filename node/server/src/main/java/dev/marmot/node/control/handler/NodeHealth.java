@@ -1,5 +1,6 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.raft.JobThread;
@@ -18,6 +19,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,13 +90,9 @@ public final class NodeHealth implements AutoCloseable {
     switch (now) {
       case REPLICATING -> log.atInfo().log("replicating");
       case WAITING_FOR_QUORUM ->
-          log.atInfo()
-              .addKeyValue("reasons", reasons())
-              .log("waiting for a quorum; the application can write");
+          log.atInfo().addKeyValue("reasons", reasons()).log("waiting for a quorum" + writes());
       case WAITING ->
-          log.atInfo()
-              .addKeyValue("reasons", reasons())
-              .log("not replicating now; the application can write");
+          log.atInfo().addKeyValue("reasons", reasons()).log("not replicating now" + writes());
       case FILE_IN_DOUBT ->
           log.atError()
               .addKeyValue("reasons", reasons())
@@ -103,6 +101,10 @@ public final class NodeHealth implements AutoCloseable {
           log.atError().addKeyValue("reason", replicator.error().orElse("")).log("stopped");
       case STARTING -> log.atInfo().log("starting");
     }
+  }
+
+  private String writes() {
+    return node.primaries().view().role() == WriterRole.WRITER ? "; the application can write" : "";
   }
 
   private CatchUp.Look place() {
@@ -243,6 +245,7 @@ public final class NodeHealth implements AutoCloseable {
 
   private List<String> obstacles() {
     List<String> found = new ArrayList<>();
+    PrimaryHandler.obstacle(node).ifPresent(found::add);
     obstacles.forEach(obstacle -> obstacle.get().ifPresent(found::add));
     if (!everReady) {
       node.peers().differing().ifPresent(found::add);
@@ -253,7 +256,8 @@ public final class NodeHealth implements AutoCloseable {
   /** What lasts, and is no reason not to be ready. */
   List<String> standing() {
     try {
-      return standing.get();
+      return Stream.concat(standing.get().stream(), PrimaryHandler.warnings(node).stream())
+          .toList();
     } catch (FileInDoubtException e) {
       return List.of(); // the reasons tell it
     }

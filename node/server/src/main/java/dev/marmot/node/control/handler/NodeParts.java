@@ -2,6 +2,7 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.peer.PeerWatch;
+import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.LogStatus;
@@ -15,7 +16,8 @@ public record NodeParts(
     SqliteReplicaStore store,
     Replicator replicator,
     RaftNode raft,
-    PeerWatch peers) {
+    PeerWatch peers,
+    Primaries primaries) {
   /**
    * Up to where a log is applied. The shards' logs are staging: what of them is applied shows in
    * the order log.

@@ -2,13 +2,17 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.Faults;
 import dev.marmot.node.control.Limits;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.RolledBackException;
+import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.proto.v1.PositionReply;
 import dev.marmot.proto.v1.PositionRequest;
 import dev.marmot.proto.v1.WaitReply;
 import dev.marmot.proto.v1.WaitRequest;
 import dev.marmot.raft.Failures;
+import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -16,8 +20,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Reading on one node what was written on another one. Immutable. */
-record PositionHandler(Replicator replicator) {
+record PositionHandler(int self, Replicator replicator) {
+  /** An application may ask only after its commit was rolled back. */
+  private static final Duration AFTER_ROLLBACK = Duration.ofMinutes(1);
+
   CompletionStage<PositionReply> position(PositionRequest request) {
+    WriterTerm term = replicator.state().writers();
+    if (replicator
+            .fencing()
+            .flatMap(Fencing::last)
+            .filter(last -> System.nanoTime() - last.nanos() < AFTER_ROLLBACK.toNanos())
+            .isPresent()
+        && term.primary() != self) {
+      throw new ControlException(
+          Kind.FAILED, String.valueOf(new RolledBackException(self).getMessage()));
+    }
     return within(replicator.flush().toCompletableFuture(), Limits.timeout(0), "order everything")
         .thenApply(position -> PositionReply.newBuilder().setPosition(position).build());
   }
@@ -39,6 +56,9 @@ record PositionHandler(Replicator replicator) {
         .exceptionallyCompose(
             failure -> {
               Throwable cause = Failures.root(failure);
+              if (cause instanceof RolledBackException) {
+                return CompletableFuture.failedFuture(Faults.of(cause));
+              }
               String why =
                   cause instanceof TimeoutException
                       ? "it is at %d after %d ms"

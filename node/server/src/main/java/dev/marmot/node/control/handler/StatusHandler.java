@@ -69,6 +69,7 @@ record StatusHandler(
         .setClusterFormat(node.peers().clusterFormat())
         .setRefusedEntries(replicator.refusedEntries())
         .setSplits(replicator.splits())
+        .setPrimary(new PrimaryHandler(node).status())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(health.uptimeNanos()));
     config
         .certificates()

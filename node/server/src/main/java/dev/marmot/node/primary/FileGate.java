@@ -1,0 +1,74 @@
+package dev.marmot.node.primary;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Supplier;
+
+/** Decides whether the application's writes fail, and ends them on request. Thread-safe. */
+final class FileGate {
+  /** The application may drop the trigger together with Marmot's tables. */
+  private static final long CHECK_MILLIS = 5_000;
+
+  private final Replicator replicator;
+  private final SqliteReplicaStore store;
+  private final Runnable wake;
+  private final Deque<Supplier<? extends CompletionStage<?>>> steps = new ConcurrentLinkedDeque<>();
+
+  @GuardedBy("this")
+  private Optional<String> refusal = Optional.empty();
+
+  @GuardedBy("this")
+  private CompletableFuture<?> written =
+      CompletableFuture.failedFuture(new IllegalStateException("not written yet"));
+
+  @GuardedBy("this")
+  private long checkAt;
+
+  FileGate(Replicator replicator, SqliteReplicaStore store, Runnable wake) {
+    this.replicator = replicator;
+    this.store = store;
+    this.wake = wake;
+  }
+
+  /**
+   * Has writes fail with a message, or with none succeed.
+   *
+   * <p>After a failure, which the applier reports, the next call tries again.
+   */
+  synchronized void set(Optional<String> message) {
+    long now = Lease.now();
+    boolean again =
+        written.isCompletedExceptionally()
+            || (message.isPresent() && written.isDone() && now >= checkAt);
+    if (again || !message.equals(refusal)) {
+      refusal = message;
+      checkAt = now + CHECK_MILLIS;
+      written = replicator.between(() -> store.refuseWrites(message)).toCompletableFuture();
+      var unused = written.thenRun(wake);
+    }
+  }
+
+  /** Completes when the file is as it was last set. */
+  synchronized CompletableFuture<?> written() {
+    return written;
+  }
+
+  synchronized boolean isOpen() {
+    return refusal.isEmpty() && written.isDone() && !written.isCompletedExceptionally();
+  }
+
+  void beforeRelease(Supplier<? extends CompletionStage<?>> step) {
+    steps.push(step);
+  }
+
+  List<Supplier<? extends CompletionStage<?>>> steps() {
+    return List.copyOf(steps);
+  }
+}

@@ -1,0 +1,206 @@
+package dev.marmot.node.primary;
+
+import com.google.protobuf.Empty;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.Candidate;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.WriterTerm;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends this node's writes and passes the primary role on. Its methods block; one runs at a time.
+ */
+final class Handover {
+  private static final Logger log = LoggerFactory.getLogger(Handover.class);
+
+  /** Bounds a whole operation, in which applications take their time to stop. */
+  static final Duration LONGEST = Duration.ofMinutes(10);
+
+  static final String UNREACHABLE = "it does not answer";
+
+  private static final Duration SURVEY = Duration.ofSeconds(1);
+  private static final Duration SEND = Duration.ofSeconds(30);
+  private static final Duration SEND_AT_EXIT = Duration.ofSeconds(10);
+  private static final Duration TAKE_OVER = Duration.ofSeconds(10);
+  private static final long POLL_MILLIS = 5;
+
+  private final RoleKeeper role;
+  private final RaftNode raft;
+  private final Replicator replicator;
+  private final SqliteReplicaStore store;
+
+  Handover(RoleKeeper role, RaftNode raft, Replicator replicator, SqliteReplicaStore store) {
+    this.role = role;
+    this.raft = raft;
+    this.replicator = replicator;
+    this.store = store;
+  }
+
+  /** Asks all members, this one included; one that does not answer has that as its obstacle. */
+  CompletableFuture<SortedMap<Integer, Candidate>> survey() {
+    SortedMap<Integer, Candidate> all = new ConcurrentSkipListMap<>();
+    return CompletableFuture.allOf(
+            raft.members().stream()
+                .map(member -> member.id().value())
+                .map(node -> candidate(node).thenAccept(reply -> all.put(node, reply)))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenApply(done -> all);
+  }
+
+  private CompletableFuture<Candidate> candidate(int node) {
+    return LeaseCalls.CANDIDATE
+        .call(raft.to(new NodeId(node)), Empty.getDefaultInstance(), SURVEY)
+        .exceptionally(failure -> Candidate.newBuilder().setObstacle(UNREACHABLE).build());
+  }
+
+  /** The best other node that can take over. */
+  Optional<Integer> successor() {
+    return survey().join().entrySet().stream()
+        .filter(one -> one.getKey() != role.self && one.getValue().getObstacle().isEmpty())
+        .min(Election.BEST_FIRST)
+        .map(Map.Entry::getKey);
+  }
+
+  /** Runs on the primary. */
+  void moveTo(int node) {
+    WriterTerm term = role.term();
+    if (term.primary() != role.self || role.lease.usable() == 0) {
+      throw unavailable("node %d is not the serving primary".formatted(role.self));
+    } else if (node == role.self) {
+      return;
+    }
+    String obstacle = candidate(node).join().getObstacle();
+    if (!obstacle.isEmpty()) {
+      throw unavailable("node %d cannot take over: %s".formatted(node, obstacle));
+    }
+    try {
+      stopWrites();
+      offer(term, node);
+    } finally {
+      role.resume();
+    }
+    await(() -> candidate(node).join().getServing(), "node %d does not serve yet".formatted(node));
+  }
+
+  private void offer(WriterTerm term, int node) {
+    log.atInfo().addKeyValue("to", new NodeId(node)).log("handing over");
+    role.election.offer(node);
+    await(() -> role.term().number() > term.number(), "node %d has not taken over".formatted(node));
+  }
+
+  /** Afterwards the file refuses writes, and all its commits are on a majority. */
+  void stopWrites() {
+    checkNothingHeldBack();
+    role.release(LONGEST, false);
+    runSteps();
+    closeAndSend(SEND);
+  }
+
+  private void closeAndSend(Duration limit) {
+    role.release(LONGEST, true);
+    get(role.gate.written(), limit, "the application has not ended its write transaction");
+    send(limit);
+    checkNothingHeldBack();
+  }
+
+  private void checkNothingHeldBack() {
+    if (store.heldBackRows() > 0) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot change the primary: node %d has oversized rows that no other node has; see `marmot held`"
+              .formatted(role.self));
+    }
+  }
+
+  private void send(Duration limit) {
+    get(
+        replicator.flush(),
+        limit,
+        "the last commits of node %d are not on a majority".formatted(role.self));
+  }
+
+  private void runSteps() {
+    for (Supplier<? extends CompletionStage<?>> step : role.gate.steps()) {
+      get(step.get(), LONGEST, "the application has not stopped");
+    }
+  }
+
+  /** Before the node stops. A primary without a successor stays writable, as a writer does. */
+  void leave() {
+    role.leave();
+    runSteps();
+    WriterTerm term = role.term();
+    Optional<Integer> successor =
+        term.primary() == role.self && role.lease.usable() > 0 ? successor() : Optional.empty();
+    if (successor.isPresent()) {
+      closeAndSend(SEND_AT_EXIT);
+      offer(term, successor.get());
+      role.resume();
+      get(role.gate.written(), SURVEY, "the file does not name the new primary");
+    } else if (!role.gate.steps().isEmpty() && role.fitness.hasCaughtUp() && hasQuorum()) {
+      send(SEND_AT_EXIT);
+    }
+  }
+
+  private boolean hasQuorum() {
+    Set<Integer> voters = role.fitness.voters();
+    return voters.size()
+        < 2
+            * survey().join().entrySet().stream()
+                .filter(
+                    one ->
+                        voters.contains(one.getKey())
+                            && !one.getValue().getObstacle().equals(UNREACHABLE))
+                .count();
+  }
+
+  static void await(BooleanSupplier done, String otherwise) {
+    long deadline = Lease.now() + TAKE_OVER.toMillis();
+    while (!done.getAsBoolean()) {
+      if (Lease.now() > deadline || Thread.currentThread().isInterrupted()) {
+        throw new ControlException(
+            Kind.UNKNOWN_OUTCOME,
+            "cannot confirm the change of the primary: " + otherwise + "; see `marmot primary`");
+      }
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)); // other nodes do not tell
+    }
+  }
+
+  static void get(CompletionStage<?> stage, Duration limit, String otherwise) {
+    try {
+      var unused = stage.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw unavailable("this node is stopping");
+    } catch (ExecutionException e) {
+      throw unavailable(otherwise + " (" + Failures.reason(e) + ")");
+    } catch (TimeoutException e) {
+      throw unavailable(otherwise + " after " + limit.toSeconds() + " s");
+    }
+  }
+
+  static ControlException unavailable(String why) {
+    return new ControlException(
+        Kind.UNAVAILABLE, "cannot change the primary: " + why + "; see `marmot primary`");
+  }
+}

@@ -1,0 +1,335 @@
+package dev.marmot.node.primary;
+
+import dev.marmot.node.config.ElectionConfig;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.Faults;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.Candidate;
+import dev.marmot.proto.v1.PrimaryOrder;
+import dev.marmot.proto.v1.PrimaryOrderReply;
+import dev.marmot.proto.v1.WriterChoice;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** This node's part in choosing the primary, for the rest of the node. Thread-safe. */
+public final class Primaries implements WriteAccess, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Primaries.class);
+  private static final long RETRY_MILLIS = 2_000;
+  private static final long TURN_MILLIS = 200;
+
+  private final ElectionConfig config;
+  private final Replicator replicator;
+  private final SqliteReplicaStore store;
+  private final LeaseVoter voter;
+  private final BooleanSupplier allowed;
+  private final RoleKeeper role;
+  private final Handover handover;
+  private final WriterSwitch writers;
+  private final ExecutorService jobs;
+  private volatile String problem = "";
+
+  // Confined to the thread of the role.
+  private CompletableFuture<?> ownJob = CompletableFuture.completedFuture(null);
+  private volatile long fitSince = -1;
+  private long retryAt;
+
+  /** What a node answers before it has its {@link Primaries}. Immutable. */
+  public record Early(LeaseVoter voter, CompletableFuture<Primaries> later) {
+    public Early(NodeConfig node, Replicator replicator) {
+      this(
+          new LeaseVoter(
+              node.availability().election().lease(), () -> replicator.state().writers()),
+          new CompletableFuture<>());
+    }
+
+    public Map<String, PeerHandler> handlers() {
+      Candidate starting = Candidate.newBuilder().setObstacle(Fitness.STARTING).build();
+      return LeaseCalls.handlers(
+          voter,
+          () -> later.isDone() ? later.join().role.candidate() : starting,
+          order -> later.thenCompose(node -> node.take(order)));
+    }
+  }
+
+  /**
+   * @param allowed whether all members understand terms
+   */
+  public Primaries(
+      NodeConfig node,
+      Replicator replicator,
+      SqliteReplicaStore store,
+      RaftNode raft,
+      LeaseVoter voter,
+      BooleanSupplier allowed) {
+    this.config = node.availability().election();
+    this.replicator = replicator;
+    this.store = store;
+    this.voter = voter;
+    this.allowed = allowed;
+    this.role = new RoleKeeper(node, replicator, store, raft, voter);
+    this.handover = new Handover(role, raft, replicator, store);
+    this.writers = new WriterSwitch(role, handover, raft);
+    this.jobs = JobThread.open(node.self() + "-handover");
+  }
+
+  /** Call before the replicator starts. */
+  public void start() {
+    role.start(this::startOwnJob);
+  }
+
+  /** Elects the first primary for {@code --writers}, and hands over from an ineligible one. */
+  private void startOwnJob(Election.Situation is) {
+    long now = Lease.now();
+    if (!ownJob.isDone() || now < retryAt) {
+      return;
+    }
+    if (is.term().number() == 0 && config.onePrimary()) {
+      boolean fit = allowed.getAsBoolean() && is.candidate().getObstacle().isEmpty();
+      fitSince = !fit ? -1 : fitSince < 0 ? now : fitSince;
+      if (fit && now >= Math.max(fitSince, voter.expiry())) {
+        runOwn(() -> electFirst(is));
+      }
+    } else if (view().role() == WriterRole.PRIMARY
+        && view().serving()
+        && role.fitness.ineligibility(is.voters()).isPresent()) {
+      runOwn(() -> handover.successor().ifPresent(handover::moveTo));
+    }
+  }
+
+  /** Each node that can stands once no better one can. */
+  private void electFirst(Election.Situation is) {
+    SortedMap<Integer, Candidate> all = handover.survey().join();
+    boolean best =
+        all.entrySet().stream()
+            .filter(
+                one ->
+                    one.getValue().getObstacle().isEmpty()
+                        || one.getValue().getObstacle().equals(Fitness.STARTING))
+            .min(Election.BEST_FIRST)
+            .filter(one -> one.getKey() == role.self)
+            .isPresent();
+    if (best
+        || Lease.now() - fitSince
+            > role.lease.length() + TURN_MILLIS * role.election.rank(is) + RETRY_MILLIS) {
+      writers.to(
+          WriterChoice.newBuilder()
+              .setOnePrimary(true)
+              .setStandbyWrites(config.standbyWrites())
+              .build());
+    }
+  }
+
+  private void runOwn(Runnable job) {
+    retryAt = Lease.now() + RETRY_MILLIS;
+    ownJob =
+        CompletableFuture.runAsync(job, jobs)
+            .whenComplete(
+                (done, failure) -> problem = failure == null ? "" : Failures.reason(failure));
+  }
+
+  private CompletionStage<PrimaryOrderReply> take(PrimaryOrder order) {
+    return CompletableFuture.runAsync(() -> run(order), jobs)
+        .handle(
+            (done, failure) -> {
+              PrimaryOrderReply.Builder reply = PrimaryOrderReply.newBuilder();
+              if (failure != null) {
+                ControlException fault = Faults.of(failure);
+                reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());
+              }
+              return reply.build();
+            });
+  }
+
+  private void run(PrimaryOrder order) {
+    switch (order.getKindCase()) {
+      case MOVE_TO -> handover.moveTo(order.getMoveTo());
+      case CHOICE -> writers.to(order.getChoice());
+      case STOP_WRITES -> {
+        Handover.await(
+            () -> role.fitness.hasCaughtUp() && role.term().number() >= order.getStopWrites(),
+            "node %d has not caught up".formatted(role.self));
+        if (role.term().number() == order.getStopWrites()) {
+          handover.stopWrites();
+        }
+      }
+      case RESUME_WRITES -> role.resume();
+      case KIND_NOT_SET ->
+          throw Handover.unavailable("node %d does not know this step".formatted(role.self));
+    }
+  }
+
+  /** Has the primary hand over to a node. */
+  public CompletionStage<Void> move(int to) {
+    int primary = voter.known().primary();
+    if (primary == 0) {
+      throw new ControlException(
+          Kind.INVALID,
+          "cannot move the primary: there is none; choose one with `marmot writers primary`");
+    }
+    return writers
+        .order(primary, PrimaryOrder.newBuilder().setMoveTo(to).build(), Handover.LONGEST)
+        .thenCompose(done -> settled());
+  }
+
+  /** Changes which nodes may write. The first primary is this node, unless another is preferred. */
+  public CompletionStage<Void> choose(WriterChoice choice) {
+    if (!allowed.getAsBoolean()) {
+      throw new ControlException(
+          Kind.UNAVAILABLE,
+          "cannot change the writers: a member runs an older version or has not answered yet; see `marmot status`");
+    }
+    return handover
+        .survey()
+        .thenCompose(
+            all ->
+                writers.order(
+                    coordinator(all),
+                    PrimaryOrder.newBuilder().setChoice(choice).build(),
+                    Handover.LONGEST))
+        .thenCompose(done -> settled());
+  }
+
+  private int coordinator(SortedMap<Integer, Candidate> all) {
+    int primary = voter.known().primary();
+    return primary != 0
+        ? primary
+        : all.entrySet().stream()
+            .filter(one -> one.getValue().getObstacle().isEmpty())
+            .min(
+                Comparator.comparing(
+                        (Map.Entry<Integer, Candidate> one) -> !one.getValue().getPreferred())
+                    .thenComparing(one -> one.getKey() != role.self)
+                    .thenComparing(Election.BEST_FIRST))
+            .orElseThrow(() -> Handover.unavailable("no node can be the primary"))
+            .getKey();
+  }
+
+  /** Completes when the nodes that answer show the newest term in their files. */
+  private CompletableFuture<Void> settled() {
+    return CompletableFuture.runAsync(
+        () ->
+            Handover.await(
+                () -> {
+                  Collection<Candidate> all = handover.survey().join().values();
+                  long newest = all.stream().mapToLong(Candidate::getTerm).max().orElse(0);
+                  return all.stream()
+                      .allMatch(
+                          one ->
+                              !one.getObstacle().isEmpty()
+                                  || one.getLagging()
+                                  || one.getTerm() == newest);
+                },
+                "a node has not applied the new term"),
+        jobs);
+  }
+
+  /** What each member says about becoming the primary. */
+  public CompletionStage<SortedMap<Integer, Candidate>> candidates() {
+    return handover.survey();
+  }
+
+  /** Why the first primary is not elected yet; empty otherwise. */
+  public Optional<String> awaitsFirst() {
+    return config.onePrimary() && voter.known().term() == 0
+        ? Optional.of(
+            "waiting for the election of the first primary"
+                + (problem.isEmpty() ? "" : ": " + problem))
+        : Optional.empty();
+  }
+
+  @Override
+  public View view() {
+    return role.view();
+  }
+
+  @Override
+  public void watch(Runnable changed) {
+    role.watch(changed);
+  }
+
+  @Override
+  public Optional<Duration> leaseLeft() {
+    return view().role() == WriterRole.WRITER
+        ? Optional.empty()
+        : Optional.of(Duration.ofMillis(role.lease.left()));
+  }
+
+  @Override
+  public void beforeRelease(Supplier<? extends CompletionStage<?>> step) {
+    role.gate.beforeRelease(step);
+  }
+
+  @Override
+  public Receipt begin() {
+    BooleanSupplier receipt = replicator.receipt();
+    int oversized = store.heldBackRows();
+    return () ->
+        replicator
+            .flush(receipt)
+            .toCompletableFuture()
+            .thenApply(
+                position -> {
+                  if (store.heldBackRows() > oversized) {
+                    throw new ControlException(
+                        Kind.FAILED,
+                        "cannot replicate a row: it is larger than --max-row-bytes; see `marmot held`");
+                  }
+                  return position;
+                });
+  }
+
+  @Override
+  public CompletableFuture<Long> reached(long position) {
+    return replicator.reached(position);
+  }
+
+  @Override
+  public CompletionStage<Void> stepDown(String why, Duration pause) {
+    return CompletableFuture.runAsync(
+        () -> {
+          int to =
+              handover
+                  .successor()
+                  .orElseThrow(() -> Handover.unavailable("no other node can take over"));
+          log.atWarn().addKeyValue("reason", why).log("stepping down");
+          role.fitness.pause(pause);
+          handover.moveTo(to);
+        },
+        jobs);
+  }
+
+  /** Ends the application's writes, sends the last commits and hands over. Blocks. */
+  public void leave() {
+    try {
+      CompletableFuture.runAsync(handover::leave, jobs).join();
+    } catch (CompletionException | RejectedExecutionException e) {
+      log.atWarn().addKeyValue("reason", Failures.reason(e)).log("stopping without a handover");
+    }
+  }
+
+  @Override
+  public void close() {
+    role.close();
+    jobs.shutdownNow();
+  }
+}
