@@ -1,13 +1,10 @@
 package dev.marmot.node.cli;
 
-import java.lang.reflect.Proxy;
+import dev.marmot.node.runtime.Signals;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * SIGHUP, which asks a server to read its configuration again. Java has a class for signals that is
- * no part of its standard, so it is only used where it is there. Stateless.
- */
+/** SIGHUP, which asks a server to read its configuration again. Stateless. */
 final class Hangup {
   private static final Logger log = LoggerFactory.getLogger(Hangup.class);
 
@@ -15,26 +12,7 @@ final class Hangup {
 
   /** Does something at each signal; a failure is logged, and the node goes on as it was. */
   static void onSignal(Runnable reload) {
-    try {
-      Class<?> signal = Class.forName("sun.misc.Signal");
-      Class<?> handler = Class.forName("sun.misc.SignalHandler");
-      Object listener =
-          Proxy.newProxyInstance(
-              handler.getClassLoader(),
-              new Class<?>[] {handler},
-              (proxy, method, arguments) -> {
-                if (method.getName().equals("handle")) {
-                  run(reload);
-                }
-                return null;
-              });
-      Object unused =
-          signal
-              .getMethod("handle", signal, handler)
-              .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), listener);
-    } catch (ReflectiveOperationException | IllegalArgumentException e) {
-      log.atDebug().setCause(e).log("no SIGHUP here");
-    }
+    Signals.replace("HUP", () -> run(reload));
   }
 
   private static void run(Runnable reload) {

@@ -1,0 +1,100 @@
+package dev.marmot.node.exec;
+
+import dev.marmot.node.config.ExecConfig;
+import dev.marmot.raft.NodeId;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** The command line of the application, and the environment in which it starts. Immutable. */
+public final class ApplicationCommand {
+  private static final List<String> TOOLS = List.of("bash", "setsid", "grep");
+
+  /**
+   * Waits for the command on its input, so that nothing runs before the watchdog does. Then it
+   * undoes the launcher's umask and, where env can, the signal mask that the JVM leaves behind.
+   */
+  private static final String GATE =
+      """
+      IFS= read -r -d '' command || exit
+      [[ -z $1 ]] || umask "$1"
+      set -- bash --norc -c "$command"
+      if env --default-signal true 2>/dev/null; then set -- env --default-signal "$@"; fi
+      exec "$@" </dev/null""";
+
+  private final ExecConfig config;
+  private final NodeId self;
+  private final Path database;
+
+  /**
+   * Checks that this system can supervise an application.
+   *
+   * @throws IllegalStateException if it cannot
+   */
+  public ApplicationCommand(ExecConfig config, NodeId self, Path database) {
+    this.config = config;
+    this.self = self;
+    this.database = database;
+    List<String> missing = new ArrayList<>(TOOLS.stream().filter(tool -> !isOnPath(tool)).toList());
+    if (!ProcessTable.isAvailable()) {
+      missing.add("/proc/uptime");
+    }
+    if (!missing.isEmpty()) {
+      throw new IllegalStateException(
+          "cannot use --exec: this system lacks %s; run Marmot on Linux with bash, util-linux and grep, or start the application separately"
+              .formatted(String.join(", ", missing)));
+    }
+  }
+
+  private static boolean isOnPath(String tool) {
+    return Stream.of(System.getenv().getOrDefault("PATH", "/usr/bin:/bin").split(":", -1))
+        .anyMatch(folder -> Files.isExecutable(Path.of(folder, tool)));
+  }
+
+  NodeId self() {
+    return self;
+  }
+
+  Duration grace() {
+    return config.grace();
+  }
+
+  /** A process that leads a new session, and waits for {@link #open}. */
+  ProcessBuilder gate(long term) {
+    String umask = System.getenv().getOrDefault("MARMOT_UMASK", "");
+    ProcessBuilder builder =
+        new ProcessBuilder("setsid", "bash", "--norc", "-c", GATE, "marmot-exec", umask)
+            .redirectOutput(Redirect.INHERIT)
+            .redirectError(Redirect.INHERIT);
+    prepare(builder.environment(), term);
+    return builder;
+  }
+
+  /** Turns Marmot's environment into the application's. */
+  void prepare(Map<String, String> environment, long term) {
+    environment
+        .keySet()
+        .removeIf(
+            name ->
+                (name.equals("AUTH_KEY") || name.startsWith("MARMOT_"))
+                    && !config.passed().contains(name));
+    environment.put("MARMOT_DB_PATH", database.toString());
+    environment.put("MARMOT_NODE_ID", Integer.toString(self.value()));
+    environment.put("MARMOT_TERM", Long.toString(term));
+  }
+
+  /** Lets the gate become the application. */
+  void open(Process gate) throws IOException {
+    try (OutputStream input = gate.getOutputStream()) {
+      input.write((config.command() + '\0').getBytes(StandardCharsets.UTF_8));
+    }
+  }
+}

@@ -1,0 +1,295 @@
+package dev.marmot.node.exec;
+
+import dev.marmot.node.exec.ApplicationRun.Ending;
+import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.node.primary.WriteAccess.View;
+import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.runtime.Signals;
+import dev.marmot.raft.JobThread;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the application while this node may write. Thread-safe. */
+public final class Supervisor implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
+  private static final long TICK_MILLIS = 100;
+
+  private final ApplicationCommand command;
+  private final WriteAccess access;
+  private final Duration lowLease;
+  private final RestartPolicy policy;
+  private final Thread thread;
+  private final Semaphore changes = new Semaphore(0);
+  private final Queue<CompletableFuture<Void>> releases = new ConcurrentLinkedQueue<>();
+  private final AtomicLong failures = new AtomicLong();
+  private volatile @Nullable ApplicationRun run;
+  private volatile @Nullable String warning;
+  private volatile String stopSignal = "TERM";
+  private volatile boolean closed;
+  private volatile boolean ended;
+
+  // Confined to the thread.
+
+  /** The view in which this node last served; null once it has released or lost that right. */
+  private @Nullable View granted;
+
+  private @Nullable CompletableFuture<Void> steppingDown;
+  private long nextStart = System.nanoTime();
+  private long warnUntil;
+
+  /**
+   * Registers the step that stops the application. Steps registered later run before it.
+   *
+   * @param lease this node's {@code --primary-lease}
+   */
+  public Supervisor(ApplicationCommand command, WriteAccess access, Duration lease) {
+    this(command, access, lease, new RestartPolicy());
+  }
+
+  Supervisor(ApplicationCommand command, WriteAccess access, Duration lease, RestartPolicy policy) {
+    this.command = command;
+    this.access = access;
+    this.lowLease = lease.dividedBy(4);
+    this.policy = policy;
+    this.thread = JobThread.daemon(command.self() + "-exec", this::supervise);
+    access.watch(changes::release);
+    access.beforeRelease(this::release);
+  }
+
+  /** Starts the application as soon as this node serves. */
+  public void start() {
+    thread.start();
+  }
+
+  /** For the status: the last failure, until a run has lasted. */
+  public List<String> warnings() {
+    return Stream.ofNullable(warning).toList();
+  }
+
+  /** Registers the metrics of the application. */
+  public void measure(MeterRegistry registry) {
+    Gauge.builder("marmot.application.running", this, self -> self.run == null ? 0 : 1)
+        .description("1 while the application of --exec runs on this node")
+        .register(registry);
+    FunctionCounter.builder("marmot.application.failures", failures, AtomicLong::get)
+        .description("Unexpected exits of that application")
+        .register(registry);
+  }
+
+  /**
+   * From now on the signals of this process reach the application too. The JVM keeps SIGQUIT and
+   * SIGUSR2 for itself. SIGTERM and SIGINT stop the node, which stops the application in turn.
+   */
+  public void relaySignals() {
+    Signals.prepend("HUP", () -> signal("HUP"));
+    Signals.prepend("USR1", () -> signal("USR1"));
+    Signals.prepend("INT", () -> stopSignal = "INT");
+    if (ProcessHandle.current().pid() == 1) {
+      log.atWarn()
+          .log(
+              "Java is process 1 and cannot reap the application's orphans; start it with the marmot launcher or an init process");
+    }
+  }
+
+  /** Passes a signal to the application's first process, if it runs. */
+  void signal(String name) {
+    ApplicationRun current = run;
+    if (current != null) {
+      current.signal(name);
+    }
+  }
+
+  /** Returns when the application has stopped. */
+  @Override
+  public void close() {
+    closed = true;
+    changes.release();
+    JobThread.awaitEnd(thread);
+  }
+
+  private CompletableFuture<Void> release() {
+    CompletableFuture<Void> stopped = new CompletableFuture<>();
+    releases.add(stopped);
+    changes.release();
+    if (ended || !thread.isAlive()) {
+      stopped.complete(null);
+    }
+    return stopped;
+  }
+
+  private void supervise() {
+    try {
+      while (!closed) {
+        try {
+          step();
+        } catch (RuntimeException e) { // the watchdog still enforces the lease
+          log.atError().setCause(e).log("cannot supervise the application, retrying");
+        }
+        boolean idle = granted == null && warning == null;
+        var unused =
+            changes.tryAcquire(idle ? 10 * TICK_MILLIS : TICK_MILLIS, TimeUnit.MILLISECONDS);
+        changes.drainPermits();
+      }
+      stop("shutdown");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      ended = true;
+      releases.forEach(stopped -> stopped.complete(null));
+    }
+  }
+
+  private void step() throws InterruptedException {
+    while (!releases.isEmpty()) {
+      granted = null;
+      stop("handover or shutdown");
+      releases.remove().complete(null);
+    }
+    View view = access.view();
+    if (hasLostLease(view)) {
+      granted = null;
+      stop("lease lost");
+    } else if (view.serving()) {
+      granted = view;
+    }
+    ApplicationRun current = run;
+    if (current != null) {
+      watch(current);
+    } else if (!awaitsStepDown() && mayStart(view)) {
+      launch(view.term());
+    }
+    if (view.role() == WriterRole.STANDBY && System.nanoTime() - warnUntil > 0) {
+      warning = null;
+    }
+  }
+
+  /**
+   * That the node has stopped serving is not enough: the application still answers its open
+   * requests before a handover, and needs no quorum when all nodes write.
+   */
+  private boolean hasLostLease(View view) {
+    boolean laterTerm =
+        granted != null
+            && granted.role() == WriterRole.PRIMARY
+            && view.role() == WriterRole.PRIMARY
+            && granted.term() != view.term();
+    return view.role() == WriterRole.STANDBY
+        || (laterTerm && run != null)
+        || access.leaseLeft().filter(left -> left.compareTo(lowLease) <= 0).isPresent();
+  }
+
+  private boolean mayStart(View view) {
+    return granted != null
+        && (view.serving() || (view.role() == WriterRole.WRITER && view.readable()))
+        && System.nanoTime() - nextStart >= 0;
+  }
+
+  private void launch(long term) throws InterruptedException {
+    try {
+      ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
+      run = started;
+      log.atInfo()
+          .addKeyValue("pid", started.pid())
+          .addKeyValue("term", term)
+          .log("application started");
+    } catch (IOException e) {
+      failed("could not be started: " + e.getMessage());
+    }
+  }
+
+  private void watch(ApplicationRun current) throws InterruptedException {
+    if (current.isIntact()) {
+      current.renewDeadline();
+      policy.running(current.age());
+      if (policy.failures() == 0) {
+        warning = null;
+      }
+      return;
+    }
+    Ending ending = current.stop("TERM", command.grace());
+    run = null;
+    switch (ending) {
+      case LEASE_EXPIRED -> logExpiry();
+      case WATCHDOG_LOST -> failed("was killed because its watchdog process exited");
+      case EXITED, KILLED -> failed("exited with code " + current.exitCode());
+    }
+  }
+
+  private void stop(String reason) throws InterruptedException {
+    ApplicationRun current = run;
+    if (current == null) {
+      return;
+    }
+    log.atInfo().addKeyValue("reason", reason).log("stopping the application");
+    Ending ending = current.stop(stopSignal, command.grace());
+    run = null;
+    switch (ending) {
+      case LEASE_EXPIRED -> logExpiry();
+      case KILLED ->
+          log.atWarn()
+              .log(
+                  "application killed: it did not exit in time; raise --exec-grace if it needs longer");
+      case EXITED, WATCHDOG_LOST ->
+          log.atInfo().addKeyValue("code", current.exitCode()).log("application stopped");
+    }
+  }
+
+  private static void logExpiry() {
+    log.atWarn()
+        .log(
+            "application killed: this node's lease was not renewed in time; if no server or network failed, raise --primary-lease");
+  }
+
+  private void failed(String how) {
+    Duration delay = policy.failed();
+    String text =
+        "the application %s (failure %d in a row); see its output, and make sure that it stays in the foreground"
+            .formatted(how, policy.failures());
+    log.atWarn().addKeyValue("restartMillis", delay.toMillis()).log(text);
+    warning = text;
+    failures.incrementAndGet();
+    nextStart = System.nanoTime() + delay.toNanos();
+    warnUntil = System.nanoTime() + policy.absence().toNanos();
+    if (policy.shouldStepDown() && access.view().role() == WriterRole.PRIMARY) {
+      steppingDown =
+          access.stepDown("the application keeps failing", policy.absence()).toCompletableFuture();
+    }
+  }
+
+  /** If no other node takes over, the application goes on being restarted here. */
+  private boolean awaitsStepDown() {
+    CompletableFuture<Void> attempt = steppingDown;
+    if (attempt == null) {
+      return false;
+    }
+    if (attempt.isDone()) {
+      steppingDown = null;
+      try {
+        attempt.join();
+        policy.steppedDown();
+      } catch (CompletionException | CancellationException e) {
+        log.atInfo()
+            .addKeyValue("reason", Objects.requireNonNullElse(e.getCause(), e).getMessage())
+            .log("no other node takes over the application");
+      }
+    }
+    return true; // the next step reads the view that follows from the outcome
+  }
+}

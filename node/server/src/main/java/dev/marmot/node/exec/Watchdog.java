@@ -1,0 +1,108 @@
+package dev.marmot.node.exec;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The process that runs {@code watchdog.bash} for one run of the application. Thread-safe. */
+final class Watchdog {
+  private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
+  private static final int EXPIRED = 3;
+  private static final long EXIT_SECONDS = 5;
+
+  private final Process process;
+
+  private Watchdog(Process process) {
+    this.process = process;
+  }
+
+  /**
+   * Returns once the watchdog is out of reach of the signals that Marmot's process group gets.
+   *
+   * @param marker the {@code NAME=VALUE} that the application's descendants inherit
+   */
+  static Watchdog start(long group, String marker) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+                "setsid",
+                "bash",
+                "--norc",
+                "-c",
+                "eval \"$SCRIPT\"",
+                "marmot-watchdog",
+                Long.toString(group),
+                marker)
+            .redirectError(Redirect.INHERIT);
+    builder.environment().keySet().retainAll(Set.of("PATH"));
+    try (InputStream script =
+        Objects.requireNonNull(Watchdog.class.getResourceAsStream("watchdog.bash"))) {
+      builder
+          .environment()
+          .put("SCRIPT", new String(script.readAllBytes(), StandardCharsets.UTF_8));
+    }
+    Process process = builder.start();
+    try (InputStream ready = process.getInputStream()) {
+      if (ready.read() < 0) {
+        throw new IOException("the watchdog exited at its start");
+      }
+    }
+    return new Watchdog(process);
+  }
+
+  /** Replaces the deadline, a value of {@link ProcessTable#uptime}; empty for none. */
+  void killAt(Optional<Duration> uptime) {
+    send(uptime.map(time -> "until " + time.toMillis() / 10).orElse("forever"));
+  }
+
+  void signalGroup(String signal) {
+    send("group " + signal);
+  }
+
+  void signalLeader(String signal) {
+    send("leader " + signal);
+  }
+
+  boolean isAlive() {
+    return process.isAlive();
+  }
+
+  CompletableFuture<Process> onExit() {
+    return process.onExit();
+  }
+
+  /**
+   * Has the watchdog kill what is left of the application, and waits for it to exit.
+   *
+   * @return whether it had done so already because its deadline passed
+   */
+  boolean finish() throws InterruptedException {
+    try {
+      process.getOutputStream().close();
+    } catch (IOException e) {
+      log.atDebug().setCause(e).log("the watchdog has exited");
+    }
+    if (!process.waitFor(EXIT_SECONDS, TimeUnit.SECONDS)) {
+      process.destroyForcibly();
+      return false;
+    }
+    return process.exitValue() == EXPIRED;
+  }
+
+  private synchronized void send(String line) {
+    try {
+      process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
+      process.getOutputStream().flush();
+    } catch (IOException e) { // the supervisor notices that through isAlive
+      log.atDebug().setCause(e).log("the watchdog has exited");
+    }
+  }
+}

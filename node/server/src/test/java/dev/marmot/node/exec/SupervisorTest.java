@@ -1,0 +1,282 @@
+package dev.marmot.node.exec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.marmot.node.config.ExecConfig;
+import dev.marmot.node.primary.WriterRole;
+import dev.marmot.raft.NodeId;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real processes under a lease that the test controls. */
+class SupervisorTest {
+  /** Ignores SIGTERM, and has one child in its group and one in another session. */
+  private static final String STUBBORN =
+      "trap 'echo TERM >>events' TERM; (trap '' TERM; exec sleep 600) & a=$!; setsid sleep 600 &"
+          + " echo $$ $a $! >>starts; while :; do wait; done";
+
+  private static final String POLITE =
+      "trap 'echo HUP >>events' HUP; trap 'sleep 0.2; echo done >>events; exit' TERM;"
+          + " (trap '' HUP; exec sleep 600) & echo $$ >>starts; while :; do wait; done";
+
+  private static final String FAILING = "echo $$ >>starts; exit 7";
+
+  @TempDir Path folder;
+  private final FakeAccess access = new FakeAccess();
+  private Supervisor supervisor;
+
+  @AfterEach
+  void close() {
+    access.become(WriterRole.STANDBY, 0, false);
+    if (supervisor != null) {
+      supervisor.close();
+    }
+  }
+
+  @Test
+  void application_startsOnlyOnAServingPrimary() throws Exception {
+    supervise("echo $MARMOT_NODE_ID $MARMOT_TERM $MARMOT_DB_PATH grüß >>events; " + POLITE);
+    access.become(WriterRole.PRIMARY, 4, false);
+    Thread.sleep(200);
+    assertThat(lines("events")).isEmpty();
+
+    access.become(WriterRole.PRIMARY, 5, true);
+
+    started(1);
+    assertThat(lines("events")).containsExactly("2 5 " + folder.resolve("app.db") + " grüß");
+  }
+
+  @Test
+  void environment_lacksMarmotsVariablesUnlessTheyAreNamed() {
+    Map<String, String> environment =
+        new HashMap<>(
+            Map.of("AUTH_KEY", "a", "MARMOT_CLUSTER_SECRET", "b", "MARMOT_USER", "c", "HOME", "d"));
+
+    command("true", Duration.ofSeconds(1)).prepare(environment, 1);
+
+    assertThat(environment)
+        .containsOnlyKeys("MARMOT_USER", "HOME", "MARMOT_DB_PATH", "MARMOT_NODE_ID", "MARMOT_TERM");
+  }
+
+  @Test
+  void handover_waitsForItsStepAndForTheApplication() throws Exception {
+    supervise(POLITE);
+    access.become(WriterRole.PRIMARY, 1, true);
+    List<Long> pids = started(1);
+    access.become(WriterRole.PRIMARY, 1, false); // the proxy finishes its requests
+    Thread.sleep(300);
+    supervisor.signal("HUP");
+    until(() -> lines("events").contains("HUP"));
+
+    access.release().get();
+
+    assertThat(lines("events")).containsExactly("HUP", "done");
+    assertThat(pids).noneMatch(SupervisorTest::lives);
+    assertThat(supervisor.warnings()).isEmpty();
+  }
+
+  @Test
+  void handover_killsAllDescendantsAfterTheGracePeriod() throws Exception {
+    supervise(STUBBORN, Duration.ofMillis(300));
+    access.become(WriterRole.PRIMARY, 1, true);
+    List<Long> pids = started(1);
+
+    access.release().get();
+
+    assertThat(lines("events")).containsExactly("TERM");
+    assertThat(pids).hasSize(3).noneMatch(SupervisorTest::lives);
+  }
+
+  @Test
+  void lostLease_terminatesThenKillsWithoutGrace() {
+    supervise(STUBBORN);
+    access.become(WriterRole.PRIMARY, 1, true);
+    List<Long> pids = started(1);
+
+    access.lease = () -> Optional.of(FakeAccess.LEASE.dividedBy(4));
+    until(() -> lines("events").contains("TERM"));
+    assertThat(pids).allMatch(SupervisorTest::lives);
+    access.lease = () -> Optional.of(Duration.ofMillis(50));
+
+    until(() -> pids.stream().noneMatch(SupervisorTest::lives));
+  }
+
+  @Test
+  void pausedSupervisor_isCoveredByTheWatchdog() {
+    supervisor =
+        new Supervisor(command(STUBBORN, Duration.ofHours(1)), access, Duration.ofSeconds(1));
+    supervisor.start();
+    access.become(WriterRole.PRIMARY, 1, true);
+    List<Long> pids = started(1);
+    CompletableFuture<Optional<Duration>> resumed = new CompletableFuture<>();
+    AtomicInteger calls = new AtomicInteger();
+
+    access.lease =
+        () -> calls.incrementAndGet() < 4 ? Optional.of(Duration.ofMillis(500)) : resumed.join();
+
+    try {
+      until(() -> pids.stream().noneMatch(SupervisorTest::lives));
+    } finally {
+      resumed.complete(Optional.of(FakeAccess.LEASE));
+    }
+    started(2);
+    assertThat(supervisor.warnings()).as("the application is not to blame").isEmpty();
+  }
+
+  @Test
+  void killedWatchdog_takesTheApplicationWithIt() {
+    supervise(STUBBORN);
+    access.become(WriterRole.WRITER, 0, true);
+    List<Long> pids = started(1);
+
+    ProcessHandle.current()
+        .children()
+        .filter(
+            child ->
+                child
+                    .info()
+                    .commandLine()
+                    .orElse("")
+                    .contains("marmot-watchdog " + pids.get(0) + " "))
+        .forEach(ProcessHandle::destroyForcibly);
+
+    started(2);
+    assertThat(pids).noneMatch(SupervisorTest::lives);
+    assertThat(supervisor.warnings()).singleElement().asString().contains("watchdog");
+  }
+
+  @Test
+  void laterTerm_restartsTheApplication() {
+    supervise(POLITE);
+    access.become(WriterRole.PRIMARY, 1, true);
+    List<Long> pids = started(1);
+
+    access.become(WriterRole.PRIMARY, 3, true);
+
+    started(2);
+    assertThat(pids).noneMatch(SupervisorTest::lives);
+  }
+
+  @Test
+  void writer_keepsAndRestartsItsApplicationWithoutAQuorum() throws Exception {
+    supervise(POLITE);
+    access.become(WriterRole.WRITER, 0, true);
+    long pid = started(1).get(0);
+    access.become(WriterRole.WRITER, 0, false);
+    Thread.sleep(300);
+    assertThat(lines("events")).isEmpty();
+
+    ProcessHandle.of(pid).orElseThrow().destroyForcibly();
+
+    started(2);
+    assertThat(supervisor.warnings()).singleElement().asString().contains("code 137");
+    access.release().get();
+    Thread.sleep(300);
+    assertThat(lines("starts")).hasSize(2);
+  }
+
+  @Test
+  void failingApplication_stepsDownForLongerEachTime() {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    access.hasSuccessor = true;
+    supervise(FAILING);
+    supervisor.measure(registry);
+
+    for (int term : List.of(1, 3)) {
+      access.become(WriterRole.PRIMARY, term, true);
+      until(() -> access.view().role() == WriterRole.STANDBY);
+    }
+
+    assertThat(lines("starts")).hasSize(6);
+    assertThat(access.stepDowns).containsExactly(Duration.ofSeconds(30), Duration.ofMinutes(1));
+    assertThat(supervisor.warnings())
+        .singleElement()
+        .asString()
+        .contains("code 7 (failure 6 in a row)");
+    assertThat(registry.get("marmot.application.failures").functionCounter().count()).isEqualTo(6);
+    assertThat(registry.get("marmot.application.running").gauge().value()).isZero();
+  }
+
+  @Test
+  void failingApplication_isRetriedWhenNoNodeTakesOver() {
+    supervise(FAILING);
+    access.become(WriterRole.PRIMARY, 1, true);
+
+    started(5);
+
+    assertThat(access.stepDowns).hasSizeGreaterThan(1).containsOnly(Duration.ofSeconds(30));
+  }
+
+  @Test
+  void delay_doublesUpToALimitAndEndsWithAStableRun() {
+    RestartPolicy policy = new RestartPolicy();
+    assertThat(Stream.generate(policy::failed).limit(100).map(Duration::toMillis).distinct())
+        .containsExactly(500L, 1000L, 2000L, 4000L, 8000L, 15000L);
+    policy.running(Duration.ofSeconds(29));
+    assertThat(policy.shouldStepDown()).isTrue();
+
+    policy.running(Duration.ofSeconds(30));
+
+    assertThat(policy.failed()).hasMillis(500);
+    assertThat(policy.shouldStepDown()).isFalse();
+  }
+
+  private void supervise(String script) {
+    supervise(script, Duration.ofHours(1));
+  }
+
+  private void supervise(String script, Duration grace) {
+    RestartPolicy policy = new RestartPolicy(Duration.ofMillis(1), Duration.ofHours(1));
+    supervisor = new Supervisor(command(script, grace), access, FakeAccess.LEASE, policy);
+    supervisor.start();
+  }
+
+  private ApplicationCommand command(String script, Duration grace) {
+    return new ApplicationCommand(
+        new ExecConfig("cd '%s'; %s".formatted(folder, script), grace, Set.of("MARMOT_USER")),
+        new NodeId(2),
+        folder.resolve("app.db"));
+  }
+
+  /** Waits for a start, and returns the processes that it recorded. */
+  private List<Long> started(int number) {
+    until(() -> lines("starts").size() >= number);
+    return Stream.of(lines("starts").get(number - 1).split(" ", -1)).map(Long::valueOf).toList();
+  }
+
+  private List<String> lines(String name) {
+    try {
+      return Files.exists(folder.resolve(name))
+          ? Files.readAllLines(folder.resolve(name))
+          : List.of();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static boolean lives(long pid) {
+    return ProcessHandle.of(pid).flatMap(process -> process.info().command()).isPresent();
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofSeconds(30)).until(condition);
+  }
+}
