@@ -144,3 +144,11 @@ class Driver(abc.ABC):
         if not link.is_symlink():
             link.symlink_to(self.site.database)
         return link.parent
+
+
+class Supervisable(Driver):
+    """An application whose servers another program can start, such as `marmot run --exec`."""
+
+    @abc.abstractmethod
+    def configure(self) -> list[list[str]]:
+        """Writes the configuration and completes `environment`; the command of each server."""

@@ -7,7 +7,7 @@ from pathlib import Path
 from ..migrating.tools import Package
 from .answers import Answers, Key
 from .client import Client
-from .driver import PASSWORD, Driver
+from .driver import PASSWORD, Supervisable
 
 VERSION = "1.25.5"
 PROGRAM = f"gitea-{VERSION}/bin/gitea"
@@ -40,7 +40,7 @@ ENABLED = false
 """
 
 
-class Gitea(Driver):
+class Gitea(Supervisable):
     """Users, repositories with commits, labels, issues and comments."""
 
     name, version = "gitea", VERSION
@@ -52,17 +52,20 @@ class Gitea(Driver):
                                f" put Gitea {VERSION} at {packages / PROGRAM}")
         PACKAGE.prepare(str(packages))
 
-    def start(self) -> None:
+    def configure(self) -> list[list[str]]:
         configuration = self.site.home / "app.ini"
         if not configuration.exists():  # Gitea adds its own secrets
             configuration.write_text(CONFIGURATION.format(root=os.geteuid() == 0, site=self.site, port=self.port,
                                                           secret=PASSWORD), encoding="utf-8")
         self.environment["HOME"] = str(self.site.home)
-        self.serve(self.name, self._command("web"), self.port)
+        return [self.command("web")]
+
+    def start(self) -> None:
+        self.serve(self.name, self.configure()[0], self.port)
 
     def write(self, batch: int) -> Answers:
         if batch == 0:
-            self.call(*self._command("admin", "user", "create", "--admin", "--username=ann", f"--password={PASSWORD}",
+            self.call(*self.command("admin", "user", "create", "--admin", "--username=ann", f"--password={PASSWORD}",
                                      "--email=ann@example.org", "--must-change-password=false"))
         api, repository = self._api(), f"/repos/ann/project{batch}"
         user = api.json("POST", "/admin/users",
@@ -102,7 +105,8 @@ class Gitea(Driver):
                                           api.get(f"/repos/{name}/languages"))
         return answers
 
-    def _command(self, *arguments: str) -> list[str]:
+    def command(self, *arguments: str) -> list[str]:
+        """A call of the `gitea` program."""
         return [str(self.site.packages / PROGRAM), "--config", str(self.site.home / "app.ini"), *arguments]
 
     def _api(self) -> Client:
@@ -111,4 +115,4 @@ class Gitea(Driver):
 
     def _flush(self) -> None:
         """Waits for the rows that background queues write, such as notifications."""
-        self.call(*self._command("manager", "flush-queues"))
+        self.call(*self.command("manager", "flush-queues"))

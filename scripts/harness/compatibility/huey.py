@@ -5,13 +5,13 @@ from pathlib import Path
 from ..node import wait
 from ..tools import installed
 from .answers import Answers
-from .driver import PROJECTS, Driver
+from .driver import PROJECTS, Supervisable
 
 VERSION = "3.5.5"
 PACKAGE = f"huey=={VERSION}"
 
 
-class Huey(Driver):
+class Huey(Supervisable):
     """Tasks with results, scheduled tasks, and a queue without a consumer."""
 
     name, version = "huey", VERSION
@@ -21,12 +21,14 @@ class Huey(Driver):
     def install(cls, packages: Path) -> None:
         installed(PACKAGE)
 
-    def start(self) -> None:
+    def configure(self) -> list[list[str]]:
         self.environment["PYTHONPATH"] = str(PROJECTS / "huey")
+        return [[f"{installed(PACKAGE)}/huey_consumer", "tasks.queue", "--workers=2", "--max-delay=0.2"]]
+
+    def start(self) -> None:
         log = self.site.home / f"{self.name}.log"
         log.write_bytes(b"")
-        self.serve(self.name, [f"{installed(PACKAGE)}/huey_consumer", "tasks.queue", "--workers=2", "--max-delay=0.2"],
-                   None)
+        self.serve(self.name, self.configure()[0], None)
         consumer = self.servers[-1]
         wait(lambda: "consumer started" in consumer.said() or consumer.failure(), "the consumer to start")
 

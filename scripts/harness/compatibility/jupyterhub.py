@@ -8,7 +8,7 @@ from ..node import wait
 from ..tools import installed
 from .answers import Answers
 from .client import Client
-from .driver import PASSWORD, START_LIMIT, Driver
+from .driver import PASSWORD, START_LIMIT, Supervisable
 
 VERSION = "5.3.0"
 PACKAGES = (f"jupyterhub=={VERSION}", *ALEMBIC)
@@ -16,7 +16,7 @@ PROXY = Package("npm install --no-audit --no-fund --no-update-notifier --prefix 
                 " configurable-http-proxy@5.3.0", "{packages}/jupyterhub/node_modules/.bin/configurable-http-proxy")
 
 
-class JupyterHub(Driver):
+class JupyterHub(Supervisable):
     """Users, groups and API tokens, and a login on every copy."""
 
     name, version = "jupyterhub", VERSION
@@ -27,7 +27,7 @@ class JupyterHub(Driver):
         installed(*PACKAGES)
         PROXY.prepare(str(packages))
 
-    def start(self) -> None:
+    def configure(self) -> list[list[str]]:
         _, hub_port, proxy_port = self.site.ports
         configuration = self.site.home / "jupyterhub_config.json"
         configuration.write_text(json.dumps({
@@ -40,9 +40,14 @@ class JupyterHub(Driver):
             "ConfigurableHTTPProxy": {"should_start": False, "api_url": f"http://127.0.0.1:{proxy_port}"},
         }), encoding="utf-8")
         self.environment["CONFIGPROXY_AUTH_TOKEN"] = PASSWORD
-        self.serve("proxy", [PROXY.brings.format(packages=self.site.packages), "--ip=127.0.0.1", f"--port={self.port}",
-                             "--api-ip=127.0.0.1", f"--api-port={proxy_port}"], proxy_port)
-        self.serve(self.name, [f"{installed(*PACKAGES)}/jupyterhub", f"--config={configuration}"], hub_port)
+        return [[PROXY.brings.format(packages=self.site.packages), "--ip=127.0.0.1", f"--port={self.port}",
+                 "--api-ip=127.0.0.1", f"--api-port={proxy_port}"],
+                [f"{installed(*PACKAGES)}/jupyterhub", f"--config={configuration}"]]
+
+    def start(self) -> None:
+        _, hub_port, proxy_port = self.site.ports
+        for name, command, port in zip(("proxy", self.name), self.configure(), (proxy_port, hub_port)):
+            self.serve(name, command, port)
         proxy = Client(proxy_port, "/api", {"Authorization": f"token {PASSWORD}"})
         wait(lambda: "/" in proxy.get("/routes"), "the hub to add its route", START_LIMIT)
 

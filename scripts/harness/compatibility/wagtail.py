@@ -6,7 +6,7 @@ from ..migrating.catalog import DJANGO
 from ..tools import installed
 from .answers import Answers, Key
 from .client import Client
-from .driver import PASSWORD, Driver
+from .driver import PASSWORD, Supervisable
 
 LOCAL_SETTINGS = """\
 import os
@@ -17,7 +17,7 @@ WAGTAIL_GRAVATAR_PROVIDER_URL = None
 """
 
 
-class Wagtail(Driver):
+class Wagtail(Supervisable):
     """Pages with revisions, the search index, and a login on every copy."""
 
     name, version = "wagtail", DJANGO[0].partition("==")[2]
@@ -26,20 +26,24 @@ class Wagtail(Driver):
     def install(cls, packages: Path) -> None:
         installed(*DJANGO)
 
-    def start(self) -> None:
+    def configure(self) -> list[list[str]]:
         project = self.site.shared / "mysite"
         if not project.exists():
             project.mkdir()
             self.call(f"{installed(*DJANGO)}/wagtail", "start", "mysite", str(project))
             (project / "mysite/settings/local.py").write_text(LOCAL_SETTINGS, encoding="utf-8")
-        self.call(*self._manage("migrate", "--noinput"))
-        self.serve(self.name, self._manage("runserver", "--noreload", f"127.0.0.1:{self.port}"), self.port)
+        return [self.manage("runserver", "--noreload", f"127.0.0.1:{self.port}")]
+
+    def start(self) -> None:
+        (server,) = self.configure()
+        self.call(*self.manage("migrate", "--noinput"))
+        self.serve(self.name, server, self.port)
 
     def write(self, batch: int) -> Answers:
         if batch == 0:
             self.environment["DJANGO_SUPERUSER_PASSWORD"] = PASSWORD
-            self.call(*self._manage("createsuperuser", "--noinput", "--username=ann", "--email=ann@example.org"))
-        admin = self._login()
+            self.call(*self.manage("createsuperuser", "--noinput", "--username=ann", "--email=ann@example.org"))
+        admin = self.login()
         home = _page_id(admin, "home")
         for animal in ("marmot", "beaver", "otter"):
             _submit(admin, f"/admin/pages/add/home/homepage/{home}/",
@@ -51,7 +55,7 @@ class Wagtail(Driver):
         return {"pages": [Key("page", page) for page in (home, marmot, beaver, otter)]}
 
     def read(self) -> Answers:
-        admin, visitor = self._login(), Client(self.port)
+        admin, visitor = self.login(), Client(self.port)
         hits, moved = visitor.send("GET", "/search/?query=marmot"), visitor.send("GET", "/beaver-0/")
         return {
             "pages": [(Key("page", page["id"]), page["title"], page["meta"]["status"]["status"],
@@ -59,13 +63,15 @@ class Wagtail(Driver):
             "search": sorted(re.findall(r'<h4><a href="([^"]*)">([^<]*)', hits)),
             "redirect of the old slug": re.findall(r"<title>\s*(.*?)\s*</title>", moved, re.DOTALL)[:1]}
 
-    def _manage(self, *arguments: str) -> list[str]:
+    def manage(self, *arguments: str) -> list[str]:
+        """A call of the site's manage.py."""
         return [f"{installed(*DJANGO)}/python", str(self.site.shared / "mysite/manage.py"), *arguments]
 
-    def _login(self) -> Client:
+    def login(self, user: str = "ann") -> Client:
+        """A browser with a session."""
         admin = Client(self.port)
         admin.send("GET", "/admin/login/")
-        _submit(admin, "/admin/login/", {"username": "ann", "password": PASSWORD})
+        _submit(admin, "/admin/login/", {"username": user, "password": PASSWORD})
         admin.cookie("sessionid")
         return admin
 

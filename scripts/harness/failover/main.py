@@ -1,0 +1,86 @@
+"""The command scripts/check-failover."""
+import argparse
+import itertools
+import random
+import statistics
+import sys
+import tempfile
+from pathlib import Path
+
+from .. import command, network
+from ..migrating.single_writer import print_problems
+from .campaign import Campaign, Plan, Result
+from .server import FAULTS
+from .workloads import WORKLOADS
+
+COLUMNS = (*FAULTS, "acknowledged", "failed", "rolled back", "election s", "outage s")
+
+
+def options() -> argparse.ArgumentParser:
+    """Those of scripts/check-failover."""
+    parser: argparse.ArgumentParser = command.parser("check-failover", """\
+Runs unmodified applications under --writers primary, --exec and --proxy. Clients write through every proxy while
+the primary is killed, loses its power, is cut off or is paused. Every acknowledged write must then be on every node,
+with its id and owner, the application's invariants must hold, and the files must be equal.
+
+The table counts failovers by fault, writes, and rows that deposed primaries rolled back. Its times are medians, from
+the fault to a new primary and to the first acknowledged write.
+
+Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea. Exit code 0: no problem was found.""")
+    parser.add_argument("--app", action="append", metavar="NAME", choices=list(WORKLOADS),
+                        help="check this application; can be repeated (all: %(choices)s)")
+    parser.add_argument("--fault", action="append", metavar="NAME", choices=FAULTS,
+                        help="use this fault; can be repeated (all: %(choices)s)")
+    parser.add_argument("--failovers", type=int, default=4, metavar="N", help="for each application (%(default)s)")
+    parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30),
+                        help="chooses the order and the moments of the faults, and what a power cut loses")
+    parser.add_argument("--bypass-proxy", action="store_true",
+                        help="write to the application directly; the check must then find lost writes")
+    parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
+                        help="where programs other than Python packages are kept between runs (%(default)s)")
+    return parser
+
+
+def print_row(name: str, cells: tuple[object, ...], verdict: str) -> None:
+    """One line of the table."""
+    print(f"{name:<12}" + "".join(f"{cell:>{len(title) + 2}}" for cell, title in zip(cells, COLUMNS)) + f"  {verdict}",
+          flush=True)
+
+
+def print_result(name: str, result: Result) -> None:
+    """The row of one application."""
+    done = result.failovers
+    times = [f"{statistics.median(seconds):.1f}" if seconds else "-"
+             for seconds in ([each.elected for each in done], [each.served for each in done])]
+    print_row(name, (*(sum(each.fault == fault for each in done) for fault in FAULTS), result.acknowledged,
+                     result.failed, result.rolled_back, *times), "FAILED" if result.problems else "nothing lost")
+
+
+def main() -> None:
+    """scripts/check-failover."""
+    parser = options()
+    chosen = parser.parse_args()
+    if chosen.failovers < 1:
+        parser.error("--failovers must be at least 1")
+    names, packages = list(dict.fromkeys(chosen.app or WORKLOADS)), chosen.packages.resolve()
+    with command.folder(chosen.dir, "check") as home:
+        for name in names:
+            WORKLOADS[name].driver.install(packages)
+        network.isolate()
+        print(f"seed {chosen.seed}, {'two servers and a witness' if chosen.witness else 'three servers'}")
+        print_row("application", COLUMNS, "result")
+        failed = []
+        for name in names:
+            chance = random.Random(f"{chosen.seed} {name}")
+            faults = list(itertools.islice(itertools.cycle(chosen.fault or FAULTS), chosen.failovers))
+            chance.shuffle(faults)
+            folder = Path(home, name)
+            folder.mkdir()
+            plan = Plan(faults, chosen.witness, chosen.bypass_proxy, packages)
+            result = Campaign(WORKLOADS[name], plan, folder, chance).run()
+            print_result(name, result)
+            print_problems(result.problems, str(folder))
+            failed += [name] if result.problems else []
+        if failed:
+            sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")
