@@ -148,9 +148,9 @@ final class Assembly {
             replicator,
             raft,
             peers,
-            availability.start(store, raft, format));
-    return serve(
-        node, new Opened(directory, prepared, first, readings, schemas, feed), late, meters);
+            availability.start(store, raft, format, meters));
+    Opened opened = new Opened(directory, prepared, first, readings, schemas, feed, availability);
+    return serve(node, opened, late, meters);
   }
 
   /** What had to be there before the node listens. Immutable. */
@@ -160,7 +160,8 @@ final class Assembly {
       FirstStart first,
       VerifyReadings readings,
       SchemaWatch schemas,
-      Feed feed) {}
+      Feed feed,
+      Availability availability) {}
 
   /** Builds and starts what needs the other nodes. */
   private NodeControl serve(NodeParts node, Opened opened, LateParts late, Meters meters)
@@ -181,10 +182,7 @@ final class Assembly {
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
     RegularVerify verify = verify(raft, replicator, opened.readings());
-    NodeHealth health =
-        parts.add(
-            new NodeHealth(
-                node, obstacles, warnings(node, opened.schemas(), opened.feed(), verify)));
+    NodeHealth health = parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify)));
     late.health().complete(health);
     NodeControl control =
         late.is(
@@ -266,8 +264,8 @@ final class Assembly {
   }
 
   /** What a ready node tells, too. */
-  private Supplier<List<String>> warnings(
-      NodeParts node, SchemaWatch schemas, Feed feed, RegularVerify verify) {
+  private Supplier<List<String>> warnings(NodeParts node, Opened opened, RegularVerify verify) {
+    SchemaWatch schemas = opened.schemas();
     Rediscovery search = parts.add(new Rediscovery(config, node.raft(), node.peers()));
     if (!config.replication().schema().replicates()) {
       schemas.start(node.raft()); // else files that differ are on their way to one schema
@@ -277,7 +275,8 @@ final class Assembly {
         Stream.of(
                 schemas.warnings(),
                 verify.warnings(),
-                feed.warnings(),
+                opened.feed().warnings(),
+                opened.availability().warnings(),
                 search.warnings(),
                 schema.warnings(),
                 node.store().kept().archiveWarnings(),

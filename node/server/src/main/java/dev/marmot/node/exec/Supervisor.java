@@ -6,9 +6,6 @@ import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.runtime.Signals;
 import dev.marmot.raft.JobThread;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +17,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,10 +31,11 @@ public final class Supervisor implements AutoCloseable {
   private final WriteAccess access;
   private final Duration lowLease;
   private final RestartPolicy policy;
+  private final ApplicationMeters meters;
   private final Thread thread;
   private final Semaphore changes = new Semaphore(0);
   private final Queue<CompletableFuture<Void>> releases = new ConcurrentLinkedQueue<>();
-  private final AtomicLong failures = new AtomicLong();
+
   private volatile @Nullable ApplicationRun run;
   private volatile @Nullable String warning;
   private volatile String stopSignal = "TERM";
@@ -59,11 +56,18 @@ public final class Supervisor implements AutoCloseable {
    *
    * @param lease this node's {@code --primary-lease}
    */
-  public Supervisor(ApplicationCommand command, WriteAccess access, Duration lease) {
-    this(command, access, lease, new RestartPolicy());
+  public Supervisor(
+      ApplicationCommand command, WriteAccess access, Duration lease, ApplicationMeters meters) {
+    this(command, access, lease, meters, new RestartPolicy());
   }
 
-  Supervisor(ApplicationCommand command, WriteAccess access, Duration lease, RestartPolicy policy) {
+  Supervisor(
+      ApplicationCommand command,
+      WriteAccess access,
+      Duration lease,
+      ApplicationMeters meters,
+      RestartPolicy policy) {
+    this.meters = meters;
     this.command = command;
     this.access = access;
     this.lowLease = lease.dividedBy(4);
@@ -81,16 +85,6 @@ public final class Supervisor implements AutoCloseable {
   /** For the status: the last failure, until a run has lasted. */
   public List<String> warnings() {
     return Stream.ofNullable(warning).toList();
-  }
-
-  /** Registers the metrics of the application. */
-  public void measure(MeterRegistry registry) {
-    Gauge.builder("marmot.application.running", this, self -> self.run == null ? 0 : 1)
-        .description("1 while the application of --exec runs on this node")
-        .register(registry);
-    FunctionCounter.builder("marmot.application.failures", failures, AtomicLong::get)
-        .description("Unexpected exits of that application")
-        .register(registry);
   }
 
   /**
@@ -205,6 +199,7 @@ public final class Supervisor implements AutoCloseable {
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
+      meters.running(true);
       log.atInfo()
           .addKeyValue("pid", started.pid())
           .addKeyValue("term", term)
@@ -225,6 +220,7 @@ public final class Supervisor implements AutoCloseable {
     }
     Ending ending = current.stop("TERM", command.grace());
     run = null;
+    meters.running(false);
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case WATCHDOG_LOST -> failed("was killed because its watchdog process exited");
@@ -240,6 +236,7 @@ public final class Supervisor implements AutoCloseable {
     log.atInfo().addKeyValue("reason", reason).log("stopping the application");
     Ending ending = current.stop(stopSignal, command.grace());
     run = null;
+    meters.running(false);
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case KILLED ->
@@ -264,7 +261,7 @@ public final class Supervisor implements AutoCloseable {
             .formatted(how, policy.failures());
     log.atWarn().addKeyValue("restartMillis", delay.toMillis()).log(text);
     warning = text;
-    failures.incrementAndGet();
+    meters.failed();
     nextStart = System.nanoTime() + delay.toNanos();
     warnUntil = System.nanoTime() + policy.absence().toNanos();
     if (policy.shouldStepDown() && access.view().role() == WriterRole.PRIMARY) {

@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -144,6 +145,11 @@ public final class Meters implements Timings, AutoCloseable {
       }
     }
     return 0;
+  }
+
+  /** For parts that register meters of their own. */
+  public MeterRegistry registry() {
+    return registry;
   }
 
   /** Rows that were read from the file to be sent. */

@@ -41,6 +41,8 @@ class SupervisorTest {
 
   @TempDir Path folder;
   private final FakeAccess access = new FakeAccess();
+  private final MeterRegistry registry = new SimpleMeterRegistry();
+  private final ApplicationMeters meters = new ApplicationMeters(registry);
   private Supervisor supervisor;
 
   @AfterEach
@@ -83,6 +85,7 @@ class SupervisorTest {
     List<Long> pids = started(1);
     access.become(WriterRole.PRIMARY, 1, false); // the proxy finishes its requests
     Thread.sleep(300);
+    assertThat(registry.get("marmot.application.running").gauge().value()).isOne();
     supervisor.signal("HUP");
     until(() -> lines("events").contains("HUP"));
 
@@ -122,7 +125,8 @@ class SupervisorTest {
   @Test
   void pausedSupervisor_isCoveredByTheWatchdog() {
     supervisor =
-        new Supervisor(command(STUBBORN, Duration.ofHours(1)), access, Duration.ofSeconds(1));
+        new Supervisor(
+            command(STUBBORN, Duration.ofHours(1)), access, Duration.ofSeconds(1), meters);
     supervisor.start();
     access.become(WriterRole.PRIMARY, 1, true);
     List<Long> pids = started(1);
@@ -195,10 +199,9 @@ class SupervisorTest {
 
   @Test
   void failingApplication_stepsDownForLongerEachTime() {
-    MeterRegistry registry = new SimpleMeterRegistry();
+
     access.hasSuccessor = true;
     supervise(FAILING);
-    supervisor.measure(registry);
 
     for (int term : List.of(1, 3)) {
       access.become(WriterRole.PRIMARY, term, true);
@@ -211,7 +214,7 @@ class SupervisorTest {
         .singleElement()
         .asString()
         .contains("code 7 (failure 6 in a row)");
-    assertThat(registry.get("marmot.application.failures").functionCounter().count()).isEqualTo(6);
+    assertThat(registry.get("marmot.application.failures").counter().count()).isEqualTo(6);
     assertThat(registry.get("marmot.application.running").gauge().value()).isZero();
   }
 
@@ -245,7 +248,7 @@ class SupervisorTest {
 
   private void supervise(String script, Duration grace) {
     RestartPolicy policy = new RestartPolicy(Duration.ofMillis(1), Duration.ofHours(1));
-    supervisor = new Supervisor(command(script, grace), access, FakeAccess.LEASE, policy);
+    supervisor = new Supervisor(command(script, grace), access, FakeAccess.LEASE, meters, policy);
     supervisor.start();
   }
 
