@@ -79,6 +79,7 @@ final class Assembly {
   private final NodeId self;
   private final Parts parts;
   private final LongWork work = new LongWork();
+  private final ProxyAssembly proxy;
   private final Consumer<Throwable> failed;
 
   /**
@@ -91,6 +92,7 @@ final class Assembly {
     this.config = config;
     this.self = config.self();
     this.parts = parts;
+    this.proxy = new ProxyAssembly(config);
     this.failed = failed;
   }
 
@@ -126,6 +128,7 @@ final class Assembly {
     handlers.putAll(RollCall.handlers(config, identity, store::state, dealer::history));
     Availability availability = new Availability(config, parts, replicator);
     handlers.putAll(availability.handlers());
+    handlers.putAll(proxy.handlers());
     RaftNode raft =
         parts.add(
             RatisNode.open(
@@ -213,6 +216,7 @@ final class Assembly {
     health.start();
     parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
     meters.beforePush(control::metrics);
+    proxy.start(node, meters, parts);
     return control;
   }
 

@@ -8,14 +8,18 @@ import java.util.Optional;
  *
  * @param election this node's part in choosing a primary
  * @param exec the application that this node supervises
+ * @param proxy the HTTP proxy in front of the application
  */
-public record AvailabilityConfig(ElectionConfig election, Optional<ExecConfig> exec) {
+public record AvailabilityConfig(
+    ElectionConfig election, Optional<ExecConfig> exec, Optional<ProxyConfig> proxy) {
   static void describe(List<NodeOptions.Option> spec) {
     ElectionConfig.describe(spec);
     ExecConfig.describe(spec);
+    ProxyConfig.describe(spec);
   }
 
   static AvailabilityConfig read(ConfigValues values) {
-    return new AvailabilityConfig(ElectionConfig.read(values), ExecConfig.read(values));
+    return new AvailabilityConfig(
+        ElectionConfig.read(values), ExecConfig.read(values), ProxyConfig.read(values));
   }
 }

@@ -54,6 +54,7 @@ public final class PeerLink implements AutoCloseable {
 
   private final PeerHello hello;
   private final Trust trust;
+  private final int maxWaiting;
   private final Supplier<Member> present;
   private final ScheduledExecutorService timer;
   private final BlockingDeque<Work> queue = new LinkedBlockingDeque<>();
@@ -86,6 +87,15 @@ public final class PeerLink implements AutoCloseable {
 
   /** The same to a node that may move. */
   public PeerLink(PeerIdentity caller, Supplier<Member> present, ScheduledExecutorService timer) {
+    this(caller, present, timer, MAX_WAITING);
+  }
+
+  PeerLink(
+      PeerIdentity caller,
+      Supplier<Member> present,
+      ScheduledExecutorService timer,
+      int maxWaiting) {
+    this.maxWaiting = maxWaiting;
     this.present = present;
     this.member = present.get();
     this.hello =
@@ -113,8 +123,8 @@ public final class PeerLink implements AutoCloseable {
   /** Fails after the timeout, with the reason in the message. */
   public CompletableFuture<ByteString> call(String method, ByteString body, Duration timeout) {
     PeerCall call = new PeerCall(member, lastId.incrementAndGet(), method, body);
-    if (queue.size() + calls.size() >= MAX_WAITING) {
-      call.fail(MAX_WAITING + " calls wait for an answer", Arrival.NOT_ARRIVED);
+    if (queue.size() + calls.size() >= maxWaiting) {
+      call.fail(maxWaiting + " calls wait for an answer", Arrival.NOT_ARRIVED);
       return call.result();
     }
     queue.add((open, why) -> send(call, open, why));

@@ -1,0 +1,45 @@
+package dev.marmot.node;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.ProxyConfig;
+import dev.marmot.node.control.handler.NodeParts;
+import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.proxy.HttpProxy;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.ratis.peer.BulkLinks;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Puts together the HTTP proxy, if the node has one. Confined to the thread that starts the node.
+ */
+final class ProxyAssembly {
+  private final NodeConfig config;
+  private final CompletableFuture<HttpProxy> opened = new CompletableFuture<>();
+
+  ProxyAssembly(NodeConfig config) {
+    this.config = config;
+  }
+
+  Map<String, PeerHandler> handlers() {
+    return config.availability().proxy().isPresent() ? HttpProxy.handlers(opened) : Map.of();
+  }
+
+  /**
+   * Call after the supervisor has started, so that requests finish before the application is
+   * stopped.
+   */
+  void start(NodeParts node, Meters meters, Parts parts) throws IOException {
+    Optional<ProxyConfig> proxy = config.availability().proxy();
+    if (proxy.isPresent()) {
+      PeerIdentity identity =
+          new PeerIdentity(node.identity().getCluster(), config.self(), config.security().trust());
+      BulkLinks links = parts.add(new BulkLinks(identity, node.raft()::members));
+      opened.complete(
+          parts.add(HttpProxy.open(proxy.get(), node.primaries(), links::to, meters.registry())));
+    }
+  }
+}

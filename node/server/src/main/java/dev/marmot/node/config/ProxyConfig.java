@@ -1,0 +1,162 @@
+package dev.marmot.node.config;
+
+import dev.marmot.node.units.Durations;
+import dev.marmot.node.units.Sizes;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The HTTP proxy in front of the application. Immutable.
+ *
+ * @param trusted front proxies whose forwarding headers are kept
+ */
+public record ProxyConfig(
+    Address listen, Address application, Routing routing, Bounds bounds, List<Subnet> trusted) {
+  private static final Duration DEFAULT_HOLD = Duration.ofSeconds(15);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration LONGEST = Duration.ofHours(24);
+  private static final int DEFAULT_CONNECTIONS = 1024;
+  private static final int MOST_CONNECTIONS = 100_000;
+
+  /**
+   * Which requests need the primary. Immutable.
+   *
+   * @param forwardAll the application runs only on the primary
+   */
+  public record Routing(boolean forwardAll, List<Pattern> writePaths, List<Pattern> readPaths) {}
+
+  /**
+   * Time-outs and limits. Immutable.
+   *
+   * @param hold of a request for a primary or the application, and of a response for a majority
+   * @param timeout of a connection on which nothing is sent
+   */
+  public record Bounds(Duration hold, Duration timeout, long bodyBytes, int connections) {}
+
+  static void describe(List<NodeOptions.Option> spec) {
+    NodeOptions.value(spec, "proxy", "HOST:PORT", "Listen address of the HTTP proxy.");
+    NodeOptions.value(spec, "proxy-to", "HOST:PORT", "Address of this node's application.");
+    NodeOptions.value(
+        spec,
+        "proxy-forward",
+        "writes|all",
+        "Requests for the primary; default writes, or all with --exec.");
+    NodeOptions.values(
+        spec, "proxy-write-paths", "PATTERN,...", "Paths that always write, such as /oauth/*.");
+    NodeOptions.values(spec, "proxy-read-paths", "PATTERN,...", "Paths that never write.");
+    NodeOptions.values(
+        spec, "proxy-trust", "CIDR,...", "Front proxies whose forwarding headers are kept.");
+    NodeOptions.value(
+        spec,
+        "proxy-hold",
+        "TIME",
+        "Maximum wait for a primary, application or majority; default 15s.");
+    NodeOptions.value(spec, "proxy-timeout", "TIME", "Idle time-out; default 60s.");
+    NodeOptions.value(spec, "proxy-max-body", "SIZE", "Request body limit; default none.");
+    NodeOptions.value(
+        spec,
+        "proxy-max-connections",
+        "N",
+        "Client connection limit; default " + DEFAULT_CONNECTIONS + ".");
+  }
+
+  static Optional<ProxyConfig> read(ConfigValues values) {
+    if (values.given("proxy").isEmpty()) {
+      List<NodeOptions.Option> options = new ArrayList<>();
+      describe(options);
+      for (NodeOptions.Option option : options) {
+        values
+            .given(option.name())
+            .ifPresent(text -> values.fault(option.name(), "needs --proxy", text));
+      }
+      return Optional.empty();
+    }
+    if (values.given("proxy-to").isEmpty()) {
+      values.fault(
+          "proxy",
+          "needs --proxy-to, the address of the application",
+          values.given("proxy").orElseThrow());
+    }
+    Optional<Address> listen = values.read("proxy", Address::parse);
+    Optional<Address> application = values.read("proxy-to", text -> application(text, listen));
+    Routing routing =
+        new Routing(
+            values
+                .read("proxy-forward", ProxyConfig::forwardsAll)
+                .orElse(values.given("exec").isPresent()),
+            list(values, "proxy-write-paths", ProxyConfig::path),
+            list(values, "proxy-read-paths", ProxyConfig::path));
+    Bounds bounds =
+        new Bounds(
+            values.read("proxy-hold", ProxyConfig::time).orElse(DEFAULT_HOLD),
+            values.read("proxy-timeout", ProxyConfig::time).orElse(DEFAULT_TIMEOUT),
+            values.read("proxy-max-body", Sizes::parse).orElse(Long.MAX_VALUE),
+            values.number("proxy-max-connections", DEFAULT_CONNECTIONS, 1, MOST_CONNECTIONS));
+    List<Subnet> trusted = list(values, "proxy-trust", Subnet::parse);
+    return listen.flatMap(
+        from -> application.map(to -> new ProxyConfig(from, to, routing, bounds, trusted)));
+  }
+
+  private static Address application(String text, Optional<Address> listen) {
+    String plain = text.replaceFirst("(?i)^http://([^/]*)/?$", "$1");
+    if (plain.contains("/")) {
+      throw new IllegalArgumentException(
+          "must be host:port or http://host:port, without TLS or a path");
+    }
+    Address to = Address.parse(plain);
+    if (listen
+        .filter(own -> own.port() == to.port())
+        .filter(
+            own -> own.canonical().equals(to.canonical()) || (own.isWildcard() && to.isLoopback()))
+        .isPresent()) {
+      throw new IllegalArgumentException(
+          "is the proxy's own address; give the application another port");
+    }
+    return to;
+  }
+
+  private static boolean forwardsAll(String text) {
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "all" -> true;
+      case "writes" -> false;
+      default -> throw new IllegalArgumentException("must be one of writes, all");
+    };
+  }
+
+  private static Pattern path(String glob) {
+    if (!glob.startsWith("/") && !glob.startsWith("*")) {
+      throw new IllegalArgumentException("must be paths that start with / or *, such as /oauth/*");
+    }
+    return Pattern.compile(
+        Stream.of(glob.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")),
+        Pattern.DOTALL);
+  }
+
+  private static Duration time(String text) {
+    Duration time = Durations.parse(text);
+    if (time.toMillis() < 100 || time.compareTo(LONGEST) > 0) {
+      throw new IllegalArgumentException("must be from 100ms to 24h");
+    }
+    return time;
+  }
+
+  private static <T> List<T> list(ConfigValues values, String option, Function<String, T> reader) {
+    return values
+        .read(
+            option,
+            text ->
+                Stream.of(text.split(",", -1))
+                    .map(String::strip)
+                    .filter(item -> !item.isEmpty())
+                    .map(reader)
+                    .toList())
+        .orElse(List.of());
+  }
+}

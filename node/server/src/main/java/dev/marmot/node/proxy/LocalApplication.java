@@ -1,0 +1,190 @@
+package dev.marmot.node.proxy;
+
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.ProxyConfig;
+import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.node.primary.WriteAccess.View;
+import dev.marmot.node.primary.WriterRole;
+import dev.marmot.proto.v1.ProxyRequest;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpClient;
+import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
+import io.vertx.core.http.RequestOptions;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** This node's application: the connections to it, and which requests it may get. */
+final class LocalApplication {
+  static final int HEAD_BYTES = 64 << 10;
+  static final int CHUNK_BYTES = 64 << 10;
+
+  /** How long requests in flight may delay a handover or a shutdown. */
+  static final Duration DRAIN = Duration.ofSeconds(5);
+
+  /** A standby that lags by more leaves the request to the primary. */
+  private static final Duration STANDBY_CATCH_UP = Duration.ofMillis(250);
+
+  private static final Duration CATCH_UP = Duration.ofSeconds(2);
+  private static final int CONNECT_MILLIS = 2000;
+  private static final int MOST_CONNECTIONS = 1 << 16;
+
+  /**
+   * Below the idle limit of common servers (Gunicorn: 2 s), since a request that meets a closing
+   * connection cannot be repeated.
+   */
+  private static final int KEEP_ALIVE_SECONDS = 1;
+
+  private static final int EVICTION_MILLIS = 250;
+
+  private final ProxyLoop loop;
+  private final ProxyConfig config;
+  private final WriteAccess access;
+  private final ProxyMeters meters;
+  private final HttpClient client;
+  private final PositionWaits positions;
+  private final Set<LocalExchange> inFlight = new HashSet<>();
+  private final Set<LocalExchange> awaited = new HashSet<>();
+  private @Nullable Promise<Void> drained;
+
+  LocalApplication(ProxyLoop loop, ProxyConfig config, WriteAccess access, ProxyMeters meters) {
+    this.loop = loop;
+    this.config = config;
+    this.access = access;
+    this.meters = meters;
+    this.positions = new PositionWaits(loop, access);
+    this.client =
+        loop.vertx()
+            .createHttpClient(
+                new HttpClientOptions()
+                    .setConnectTimeout(CONNECT_MILLIS)
+                    .setKeepAliveTimeout(KEEP_ALIVE_SECONDS)
+                    .setIdleTimeout(HttpProxy.stalledSeconds(config))
+                    .setMaxHeaderSize(HEAD_BYTES)
+                    .setMaxChunkSize(CHUNK_BYTES),
+                new PoolOptions()
+                    .setHttp1MaxSize(MOST_CONNECTIONS)
+                    .setCleanerPeriod(EVICTION_MILLIS));
+  }
+
+  /**
+   * @param needsWriter whether the request may run only while this node is serving
+   */
+  Exchange exchange(boolean needsWriter) {
+    return new LocalExchange(loop, this, needsWriter);
+  }
+
+  /** Completes when the file holds what the client has written before. */
+  Future<Long> catchUp(long position) {
+    if (position == 0) {
+      return Future.succeededFuture(0L);
+    }
+    WriterRole role = access.view().role();
+    String behind = "this node has not reached the position of the client's last write";
+    return positions
+        .await(position, role == WriterRole.STANDBY ? STANDBY_CATCH_UP : CATCH_UP)
+        .map(position)
+        .recover(
+            failure ->
+                switch (role) {
+                  case PRIMARY ->
+                      Future.succeededFuture(
+                          0L); // no node is ahead of it, so the position is invalid
+                  case STANDBY -> Future.failedFuture(ProxyFault.retryable(behind, failure));
+                  case WRITER ->
+                      Future.failedFuture(ProxyFault.refused(ProxyFault.UNAVAILABLE, behind));
+                });
+  }
+
+  /** Admits an exchange and connects. Nothing is sent yet. */
+  Future<HttpClientRequest> connect(LocalExchange exchange, ProxyRequest head) {
+    View view = access.view();
+    if (!view.serving() && (exchange.needsWriter() || !view.readable())) {
+      return Future.failedFuture(ProxyFault.retryable("no node accepts this request now", null));
+    }
+    inFlight.add(exchange);
+    Address address = config.application();
+    return client
+        .request(
+            new RequestOptions()
+                .setHost(address.host())
+                .setPort(address.port())
+                .setMethod(HttpMethod.valueOf(head.getMethod()))
+                .setURI(head.getTarget()))
+        .recover(
+            failure ->
+                Future.failedFuture(
+                    ProxyFault.retryable("the application does not accept connections", failure)));
+  }
+
+  WriteAccess.Receipt begin() {
+    return access.begin();
+  }
+
+  Future<Long> confirm(WriteAccess.Receipt receipt) {
+    long start = System.nanoTime();
+    return loop.adopt(receipt.confirm(), config.bounds().hold())
+        .andThen(done -> meters.confirmed(System.nanoTime() - start))
+        .recover(
+            failure ->
+                Future.failedFuture(
+                    ProxyFault.unknown(
+                        ProxyFault.UNAVAILABLE,
+                        "a majority of the nodes has not confirmed the application's commits",
+                        failure)));
+  }
+
+  /** An exchange has turned out to have no foreseeable end. */
+  void stopAwaiting(LocalExchange exchange) {
+    if (awaited.remove(exchange) && awaited.isEmpty() && drained != null) {
+      drained.tryComplete();
+    }
+  }
+
+  void closed(LocalExchange exchange) {
+    inFlight.remove(exchange);
+    stopAwaiting(exchange);
+  }
+
+  /** Lets the requests in flight finish, then aborts those that could still write. */
+  Future<Void> drain() {
+    if (drained != null) {
+      return drained.future();
+    }
+    Promise<Void> promise = Promise.promise();
+    drained = promise;
+    inFlight.stream().filter(exchange -> !exchange.isEndless()).forEach(awaited::add);
+    if (awaited.isEmpty()) {
+      promise.complete();
+    }
+    long timer = loop.after(DRAIN, promise::tryComplete);
+    return promise
+        .future()
+        .andThen(
+            done -> {
+              loop.cancel(timer);
+              drained = null;
+              awaited.clear();
+              abortWriters();
+            });
+  }
+
+  void viewChanged() {
+    if (drained == null && access.view().role() == WriterRole.STANDBY) {
+      abortWriters();
+    }
+  }
+
+  private void abortWriters() {
+    inFlight.stream()
+        .filter(LocalExchange::needsWriter)
+        .toList()
+        .forEach(
+            exchange -> exchange.abort("the node stopped accepting writes during the request"));
+  }
+}

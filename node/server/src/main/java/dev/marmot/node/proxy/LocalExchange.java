@@ -1,0 +1,220 @@
+package dev.marmot.node.proxy;
+
+import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.proto.v1.ProxyPart;
+import dev.marmot.proto.v1.ProxyRequest;
+import dev.marmot.proto.v1.ProxyResponse;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
+import io.vertx.core.http.HttpClosedException;
+import io.vertx.core.net.impl.ConnectionBase;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** An exchange with this node's application. No byte of the response leaves it unconfirmed. */
+final class LocalExchange implements Exchange {
+  private static final int FIRST_FINAL_STATUS = 200;
+
+  private final LocalApplication application;
+  private final boolean needsWriter;
+  private final Promise<ProxyResponse> head = Promise.promise();
+  private final Abort abort = new Abort();
+  private final BodyBuffer body;
+  private @Nullable Sent sent;
+  private long reached;
+  private boolean requestEnded;
+  private boolean headRead;
+  private boolean upgraded;
+
+  /** What exists once the application may have seen the request. */
+  private record Sent(
+      HttpClientRequest request, ChannelHandlerContext socket, WriteAccess.Receipt receipt) {}
+
+  LocalExchange(ProxyLoop loop, LocalApplication application, boolean needsWriter) {
+    this.application = application;
+    this.needsWriter = needsWriter;
+    // Pausing the Vert.x stream instead would lose queued bytes when the application closes the
+    // connection.
+    this.body =
+        new BodyBuffer(loop, reading -> sent().socket().channel().config().setAutoRead(reading));
+  }
+
+  boolean needsWriter() {
+    return needsWriter;
+  }
+
+  boolean isEndless() {
+    return head.future().succeeded() && HeaderFields.isEndless(head.future().result());
+  }
+
+  private Sent sent() {
+    return Objects.requireNonNull(sent);
+  }
+
+  @Override
+  public Future<Void> open(ProxyPart first) {
+    return abort.guard(
+        () ->
+            application
+                .catchUp(first.getRequest().getPosition())
+                .compose(
+                    position -> {
+                      reached = position;
+                      return abort.guard(
+                          () ->
+                              application
+                                  .connect(this, first.getRequest())
+                                  .map(
+                                      request -> {
+                                        send(request, first);
+                                        return null;
+                                      }));
+                    }));
+  }
+
+  private void send(HttpClientRequest request, ProxyPart first) {
+    request.exceptionHandler(body::fail);
+    if (abort.happened()) {
+      var unused = request.connection().close();
+      return;
+    }
+    ProxyRequest wanted = first.getRequest();
+    sent =
+        new Sent(
+            request,
+            ((ConnectionBase) request.connection()).channelHandlerContext(),
+            application.begin());
+    HeaderFields.copy(wanted.getHeadersList(), request.headers());
+    request.setChunked(wanted.getChunked());
+    request
+        .response()
+        .onSuccess(response -> receive(response, wanted.getWebsocket()))
+        .onFailure(head::tryFail);
+    if (wanted.getWebsocket()) {
+      var unused =
+          request.putHeader("Connection", "Upgrade").putHeader("Upgrade", "websocket").connect();
+    } else {
+      var unused =
+          first.getLast() || !first.getData().isEmpty() ? write(first) : request.sendHead();
+    }
+  }
+
+  private void receive(HttpClientResponse response, boolean websocket) {
+    int status = response.statusCode();
+    upgraded = websocket && status == HeaderFields.SWITCHING_PROTOCOLS;
+    response
+        .handler(body::add)
+        .endHandler(end -> body.end())
+        .exceptionHandler(
+            failure -> {
+              if (upgraded && failure instanceof HttpClosedException) {
+                body.end();
+              } else {
+                body.fail(failure);
+              }
+            });
+    if (status < FIRST_FINAL_STATUS
+        && !upgraded) { // Vert.x would give the final response to the next request
+      var unused = response.request().connection().close();
+      head.tryFail(
+          ProxyFault.unknown(
+              ProxyFault.BAD_GATEWAY,
+              "the application sent the unsupported status " + status,
+              null));
+      return;
+    }
+    response
+        .headers()
+        .remove(
+            "Keep-Alive"); // Vert.x would keep the connection until the moment that the application
+    // closes it
+    head.tryComplete(
+        ProxyResponse.newBuilder()
+            .setStatus(status)
+            .setReason(response.statusMessage())
+            .addAllHeaders(HeaderFields.endToEnd(response.headers()))
+            .build());
+    if (isEndless()) {
+      application.stopAwaiting(this);
+    }
+  }
+
+  @Override
+  public Future<Void> write(ProxyPart part) {
+    return abort.guard(() -> (upgraded ? writeRaw(part) : writeBody(part)).otherwiseEmpty());
+  }
+
+  private Future<Void> writeBody(ProxyPart part) {
+    HttpClientRequest request = sent().request();
+    if (!part.getLast()) {
+      return request.write(BodyBuffer.bytes(part));
+    }
+    return (part.getData().isEmpty() ? request.end() : request.end(BodyBuffer.bytes(part)))
+        .onSuccess(written -> requestEnded = true);
+  }
+
+  /** Vert.x does not report when a write on an upgraded connection is done. */
+  private Future<Void> writeRaw(ProxyPart part) {
+    Promise<Void> written = Promise.promise();
+    ChannelHandlerContext socket = sent().socket();
+    var unused =
+        socket
+            .writeAndFlush(Unpooled.wrappedBuffer(part.getData().toByteArray()))
+            .addListener(
+                done -> {
+                  if (part.getLast()) {
+                    var unusedClose = socket.close();
+                  }
+                  written.complete();
+                });
+    return written.future();
+  }
+
+  @Override
+  public Future<ProxyPart> read() {
+    boolean first = !headRead;
+    headRead = true;
+    return abort.guard(() -> (first ? readHead() : body.next()).compose(this::confirm));
+  }
+
+  private Future<ProxyPart.Builder> readHead() {
+    return head.future().compose(response -> body.first().map(part -> part.setResponse(response)));
+  }
+
+  private Future<ProxyPart> confirm(ProxyPart.Builder part) {
+    return abort
+        .guard(() -> application.confirm(sent().receipt()))
+        .map(
+            position -> {
+              if (part.hasResponse()) {
+                part.getResponseBuilder().setPosition(Math.max(position, reached));
+              }
+              return part.build();
+            });
+  }
+
+  /** Fails what is waiting, and frees the connection. */
+  void abort(String reason) {
+    if (abort.happened()) {
+      return;
+    }
+    if (sent != null
+        && !(requestEnded && body.ended())) { // otherwise the connection is back in the pool
+      var unused = sent.socket().close();
+    }
+    application.closed(this);
+    abort.fail(
+        sent == null
+            ? ProxyFault.retryable(reason, null)
+            : ProxyFault.unknown(ProxyFault.UNAVAILABLE, reason, null));
+  }
+
+  @Override
+  public void close() {
+    abort("the request was cancelled");
+  }
+}

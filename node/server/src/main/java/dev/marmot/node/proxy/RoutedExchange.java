@@ -1,0 +1,101 @@
+package dev.marmot.node.proxy;
+
+import dev.marmot.proto.v1.ProxyPart;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An exchange with whichever application can take it. It tries again only while no application has
+ * seen the request.
+ */
+final class RoutedExchange implements Exchange {
+  private static final long FIRST_PAUSE_MILLIS = 5;
+  private static final long LONGEST_PAUSE_MILLIS = 100;
+
+  private final Router router;
+  private final long deadlineNanos;
+  private final Promise<Void> opened = Promise.promise();
+  private @Nullable Exchange current;
+  private long pauseMillis = FIRST_PAUSE_MILLIS;
+  private boolean closed;
+
+  RoutedExchange(Router router, long deadlineNanos) {
+    this.router = router;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  /** Whether an application may have seen the request. */
+  boolean mayBeSent() {
+    return current != null;
+  }
+
+  boolean isForwarded() {
+    return current instanceof RemoteExchange;
+  }
+
+  @Override
+  public Future<Void> open(ProxyPart first) {
+    attempt(first, false);
+    return opened.future();
+  }
+
+  private void attempt(ProxyPart first, boolean preferPrimary) {
+    if (closed) {
+      opened.fail(ProxyFault.refused(ProxyFault.UNAVAILABLE, "the request was cancelled"));
+      return;
+    }
+    Exchange chosen = router.choose(first.getRequest(), preferPrimary).orElse(null);
+    current = chosen;
+    if (chosen == null) {
+      retry(
+          first,
+          ProxyFault.retryable("no node accepts this request now; see marmot status", null),
+          false);
+      return;
+    }
+    chosen
+        .open(first)
+        .onSuccess(opened::complete)
+        .onFailure(
+            failure -> {
+              ProxyFault fault = ProxyFault.of(failure);
+              chosen.close();
+              if (fault.delivery() == ProxyFault.Delivery.RETRYABLE) {
+                current = null;
+                retry(first, fault, chosen instanceof LocalExchange);
+              } else {
+                opened.fail(fault);
+              }
+            });
+  }
+
+  private void retry(ProxyPart first, ProxyFault fault, boolean preferPrimary) {
+    if (System.nanoTime() - deadlineNanos >= 0 || !router.mayHold()) {
+      opened.fail(fault);
+      return;
+    }
+    router.hold(Duration.ofMillis(pauseMillis)).onComplete(done -> attempt(first, preferPrimary));
+    pauseMillis = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
+  }
+
+  @Override
+  public Future<Void> write(ProxyPart part) {
+    return Objects.requireNonNull(current).write(part);
+  }
+
+  @Override
+  public Future<ProxyPart> read() {
+    return Objects.requireNonNull(current).read();
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    if (current != null) {
+      current.close();
+    }
+  }
+}
