@@ -180,7 +180,7 @@
       h("h2", {}, h("span", { class: "dot " + mood, "aria-hidden": true }), name(member.node), " ",
         h("span", { class: "tag" }, member.reachable ? (told.state || "STARTING").toLowerCase().replaceAll("_", " ")
           : `down${member.silentMillis ? " for " + duration(member.silentMillis) : ""}`)),
-      h("p", { class: "address" }, member.address),
+      h("p", { class: "address" }, member.address + (member.witness ? ", witness" : member.nonVoting ? ", non-voting" : "")),
       h("dl", { class: "big" },
         h("div", {}, h("dt", {}, "lag, p50"), h("dd", { class: "number" }, millis(told.delayMedianMillis))),
         h("div", {}, h("dt", {}, "lag, p99"), h("dd", { class: "number" }, millis(told.delay99Millis)))),
@@ -487,11 +487,12 @@
     if (stranger) return h(Login, { done: () => setStranger(false) });
     if (!status) return h("p", { class: "empty" }, live ? "Connecting …" : "The node is unreachable. Reconnecting …");
     const past = history.current;
+    const mayOnData = (role) => may(role) && !status.members.some((member) => member.node === status.node && member.witness);
     return h("main", {},
       h("div", { class: "top" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Marmot"),
         h("span", { class: "cluster" }, status.cluster.replace(/ \(.*/, ""), ` · connected to ${name(status.node)} · version ${status.version}`),
-        h("nav", {}, may("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
-          may("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
+        h("nav", {}, mayOnData("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
+          mayOnData("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
           session.csrfToken && h("button", { id: "logout", onClick: () => act("", () => ask("POST", "/logout").then(() => setStranger(true))) },
             `Log out ${session.user}`))),
       h(Verdict, { status, live }),
@@ -502,8 +503,8 @@
         h(Chart, { title: "Replication lag, p99", history: past, field: "late", unit: " ms", stamp }),
         h(Chart, { title: "Rows applied per second", history: past, field: "applied", unit: "", stamp })),
       h(Logs, { status, act, open: setAsked }),
-      may("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
-      may("operator") && h(Sinks, { act, open: setAsked, stamp }),
+      mayOnData("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
+      mayOnData("operator") && h(Sinks, { act, open: setAsked, stamp }),
       h(Events, { events }),
       asked && h(Question, { asked, act, close: () => setAsked(null), key: JSON.stringify(asked) }),
       running && h("div", { class: "notice running" }, h("label", {}, `${running.what}: ${running.step} `,

@@ -25,7 +25,17 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    * @throws IOException when the directory or the port cannot be used; the message says which and
    *     why
    */
-  void start() throws IOException;
+  default void start() throws IOException {
+    start(Set.of());
+  }
+
+  /**
+   * The same, in a cluster with witnesses: voting members that have logs and no database.
+   *
+   * @param witnesses the founders that are witnesses, for logs that begin now; and this node, if it
+   *     is one. A witness leads a log only until another voter can
+   */
+  void start(Set<NodeId> witnesses) throws IOException;
 
   /** The order log first, then the shards; empty before the start. */
   List<LogStatus> status();
@@ -44,6 +54,22 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    */
   List<Member> members();
 
+  /** The members without a database, also those that are down; empty before the start. */
+  default Set<NodeId> witnesses() {
+    return Set.of();
+  }
+
+  /** The members with a database. */
+  default List<Member> servers() {
+    Set<NodeId> witnesses = witnesses();
+    return members().stream().filter(member -> !witnesses.contains(member.id())).toList();
+  }
+
+  /** The members that do not vote in the order log. */
+  default Set<NodeId> nonVoters() {
+    return status().stream().findFirst().map(LogStatus::listeners).orElse(Set.of());
+  }
+
   /** The name of this life of this node among the members of the logs; empty when not running. */
   String name();
 
@@ -56,7 +82,8 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    * the same id that comes back without its directory, or at another address, replaces its former
    * self. Takes as long as the new node needs to catch up.
    *
-   * @param voting whether its copies count for commits; otherwise it only listens
+   * @param voting whether its copies count for commits; otherwise it only listens. A witness always
+   *     votes, and a life that is a member already keeps its role
    * @return completes when it is a member of all logs; exceptionally with a message that says where
    *     it stopped
    */
@@ -70,6 +97,14 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    * @return completes when it is gone; exceptionally with a message that says why not
    */
   CompletionStage<Void> remove(NodeId node, boolean force);
+
+  /**
+   * Makes a member vote in all logs, or in none. May be asked of any member, and again after it
+   * broke off.
+   *
+   * @return fails if the new voters would lack a running majority, or a member with a database
+   */
+  CompletionStage<Void> setVoting(NodeId node, boolean voting);
 
   /**
    * Hands leadership of a log to another node, wherever the leader is. It stays there until that

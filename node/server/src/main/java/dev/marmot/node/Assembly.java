@@ -5,7 +5,6 @@ import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
 import dev.marmot.node.discovery.Rediscovery;
-import dev.marmot.node.discovery.RollCall;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
@@ -45,7 +44,6 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.ConflictRetention;
@@ -125,10 +123,11 @@ final class Assembly {
     handlers.putAll(ConflictCalls.handlers(store));
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     handlers.putAll(dealer.handlers());
-    handlers.putAll(RollCall.handlers(config, identity, store::state, dealer::history));
+
     Availability availability = new Availability(config, parts, replicator);
     handlers.putAll(availability.handlers());
     handlers.putAll(proxy.handlers());
+    handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
         parts.add(
             RatisNode.open(
@@ -138,7 +137,7 @@ final class Assembly {
     parts.add(replicator); // ends before the logs that it reads and proposes to
     Feed feed = parts.add(new Feed(config, store, replicator, raft, dealer, saver(replicator)));
     late.raft().complete(raft);
-    enter(raft, first);
+    enter(raft, first, prepared.content());
     claim.begun();
     directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
@@ -198,7 +197,7 @@ final class Assembly {
                 reset(directory, node, recovery),
                 meters,
                 work));
-    node.peers().start(place(health));
+    node.peers().start(new Misfits(health::everReady, health::warn, failed));
     List<Runnable> later =
         List.of(recovery::start, returning::start, verify::start, conflicts::start, leftOut::start);
     parts
@@ -207,7 +206,7 @@ final class Assembly {
             raft,
             (agreed, take) -> {
               keep(prepared, replicator, agreed, take);
-              takePart(raft, first);
+              takePart(raft, first, agreed);
               replicator.start(raft, () -> leadsOrderLog(raft));
               later.forEach(Runnable::run);
               opened.feed().start();
@@ -321,18 +320,19 @@ final class Assembly {
    * Opens the raft logs of a node that knows who it is. One that begins with the others asks them
    * first: its disk may have been emptied, and then it must not vote.
    */
-  private static void enter(RaftNode raft, FirstStart first) throws IOException {
+  private static void enter(RaftNode raft, FirstStart first, FirstContent own) throws IOException {
     if (first.isOver()) {
-      raft.start();
+      raft.start(FirstStart.witnesses(own));
     } else {
       raft.listen();
     }
   }
 
   /** The first comparison is over: one that waited for it opens its raft logs now. */
-  private static void takePart(RaftNode raft, FirstStart first) throws IOException {
+  private static void takePart(RaftNode raft, FirstStart first, FirstContent agreed)
+      throws IOException {
     if (!first.isOver()) {
-      raft.start();
+      raft.start(FirstStart.witnesses(agreed));
     }
   }
 
@@ -342,8 +342,7 @@ final class Assembly {
       return Optional.empty();
     }
 
-    return Optional.of(
-        parts.add(new Admission(raft, config.member(), config.raft().replace(), failed)));
+    return Optional.of(parts.add(new Admission(raft, config, failed)));
   }
 
   /** Notes in the file what the nodes agreed on at the first start. */
@@ -364,29 +363,5 @@ final class Assembly {
 
   private boolean leadsOrderLog(RaftNode raft) {
     return raft.status().get(0).leader().filter(self::equals).isPresent();
-  }
-
-  /** That this node does not belong is fatal while it starts, a warning later. */
-  private PeerWatch.Events place(NodeHealth health) {
-    return new PeerWatch.Events() {
-      @Override
-      public void differs(boolean ends, String why) {
-        if (health.everReady()) {
-          health.warn(why);
-        } else if (ends) {
-          failed.accept(new IllegalStateException(why));
-        }
-      }
-
-      @Override
-      public void leftOut(String why) {
-        failed.accept(new RemovedException(why));
-      }
-
-      @Override
-      public void outdated(String why) {
-        failed.accept(new IllegalStateException("cannot continue: " + why));
-      }
-    };
   }
 }

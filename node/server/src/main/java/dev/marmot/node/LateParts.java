@@ -1,13 +1,17 @@
 package dev.marmot.node;
 
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
+import dev.marmot.node.discovery.RollCall;
+import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerCalls.Standing;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.RemovalCalls;
+import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.PeerHandler;
@@ -49,7 +53,22 @@ record LateParts(
                 identity, replicator, () -> standing(replicator), this::introduced, format));
     handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state, format));
     handlers.putAll(RemovalCalls.handlers(replicator.breaker()));
+    handlers.putAll(WitnessCalls.ofServer(raft, store::state));
     return handlers;
+  }
+
+  /** What this node answers to nodes that look for their cluster. */
+  Map<String, PeerHandler> rollCall(
+      NodeConfig config, NodeIdentity identity, SqliteReplicaStore store, TurnDealer dealer) {
+    return RollCall.handlers(
+        config,
+        identity,
+        () -> store.state().position() >= 0,
+        node ->
+            store.state().minEpoch().containsKey(node)
+                || (raft.isDone()
+                    && raft.join().witnesses().stream().anyMatch(id -> id.value() == node)),
+        dealer::history);
   }
 
   private void introduced(NodeIdentity other) {

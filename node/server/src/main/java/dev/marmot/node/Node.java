@@ -4,6 +4,7 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.discovery.Discovery;
+import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.start.FromStore;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DrainRequest;
@@ -16,6 +17,7 @@ import dev.marmot.sqlite.hooks.Cleanup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -33,14 +35,24 @@ public final class Node implements RunningNode {
   private final Parts parts = new Parts();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  private final NodeControl control;
+  private final ControlPlane control;
+
+  /** Empty on a witness. */
+  private final Optional<Primaries> primaries;
 
   private Node(NodeConfig config, Consumer<String> progress) throws IOException {
     try {
       Extensions.add(config.replication().extensions());
       NodeConfig found = Discovery.resolve(config, progress);
       new FromStore(found, progress).restore();
-      control = new Assembly(found, parts, this::fail).assemble(progress);
+      control =
+          found.witness()
+              ? new WitnessAssembly(found, parts, this::fail).assemble(progress)
+              : new Assembly(found, parts, this::fail).assemble(progress);
+      primaries =
+          control instanceof NodeControl server
+              ? Optional.of(server.primaries())
+              : Optional.empty();
     } catch (IOException | RuntimeException e) {
       parts.close();
       throw e;
@@ -111,7 +123,7 @@ public final class Node implements RunningNode {
   @Override
   public synchronized void close() {
     if (!ended.isDone()) {
-      control.primaries().leave();
+      primaries.ifPresent(Primaries::leave);
       handOver();
     }
     parts.close();

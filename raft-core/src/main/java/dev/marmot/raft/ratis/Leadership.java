@@ -152,12 +152,14 @@ final class Leadership {
   /** Gives up what this node leads; completes when it leads nothing. */
   private CompletableFuture<Empty> drained() {
     List<LogId> alone =
-        copies.logs().stream().filter(id -> logs.leads(id) && logs.live(id).size() < 2).toList();
+        copies.logs().stream()
+            .filter(id -> logs.leads(id) && logs.successors(id).isEmpty())
+            .toList();
     if (!alone.isEmpty()) {
       return CompletableFuture.failedFuture(
           new ChangeException(
               Outcome.NOT_NOW,
-              "cannot drain %s: no other member of %s is up; start one first"
+              "cannot drain %s: no other voting member of %s is up; start one first"
                   .formatted(self, alone)));
     }
     gate.drain(true);
@@ -217,6 +219,12 @@ final class Leadership {
               cannotMove(shard, to)
                   + to
                   + " is not a member; see `marmot status` for the members"));
+    }
+    if (members.witnesses().contains(to) || members.listeners(shard).contains(to)) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              cannotMove(shard, to)
+                  + "it is a witness or does not vote; choose a voting member with a database"));
     }
     NodeId leader = logs.leader(shard).orElse(null);
     if (leader == null) {

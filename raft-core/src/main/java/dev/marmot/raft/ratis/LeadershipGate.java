@@ -10,7 +10,6 @@ import dev.marmot.shaded.ratis.protocol.RaftGroupId;
 import dev.marmot.shaded.ratis.server.RaftServer;
 import dev.marmot.shaded.ratis.util.LifeCycle;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +99,8 @@ final class LeadershipGate {
   private void tick() {
     try {
       for (LogId log : copies.logs()) {
-        boolean pause = drained || forbidden.get().contains(log);
+        // Ratis closes the log of a member that stands for election without being a voter.
+        boolean pause = drained || forbidden.get().contains(log) || logs.onlyListens(log);
         LogStateMachine machine = copies.copy(log).machine();
         if (machine != null && pause != (paused.get(log) == machine)) {
           tell(log, machine, pause);
@@ -141,8 +141,7 @@ final class LeadershipGate {
 
   /** To one of the others that are up; with nobody there the log has no leader, as it must be. */
   private void leave(LogId log) {
-    List<NodeId> others = new ArrayList<>(new TreeSet<>(logs.live(log)));
-    others.remove(logs.self());
+    List<NodeId> others = logs.successors(log);
     NodeId to = others.isEmpty() ? null : others.get(turn++ % others.size());
     CompletableFuture<@Nullable String> left = logs.transfer(log, to);
     var unused =

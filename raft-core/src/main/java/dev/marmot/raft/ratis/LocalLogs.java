@@ -217,6 +217,33 @@ final class LocalLogs {
     return live;
   }
 
+  /**
+   * Who could take over a log that this node leads: live servers that vote, else live witnesses.
+   */
+  List<NodeId> successors(LogId log) {
+    Set<NodeId> others = live(log);
+    others.remove(self);
+    List<NodeId> servers = members.votingServers(log).stream().filter(others::contains).toList();
+    return servers.isEmpty()
+        ? members.voters(log).stream().filter(others::contains).toList()
+        : servers;
+  }
+
+  /** The highest commit index that a follower of a log has reported to this node; -1 if none. */
+  long committedAt(LogId log, NodeId follower) {
+    Optional<RaftPeerId> name = members.peer(log, follower);
+    return copies.division(log).stream()
+        .flatMap(division -> division.getCommitInfos().stream())
+        .filter(info -> name.equals(Optional.of(RaftPeerId.valueOf(info.getServer().getId()))))
+        .mapToLong(info -> info.getCommitIndex())
+        .max()
+        .orElse(-1);
+  }
+
+  boolean onlyListens(LogId log) {
+    return members.onlyListens(log);
+  }
+
   NodeId self() {
     return self;
   }

@@ -141,7 +141,8 @@ public final class MemberCalls {
     return AliveReply.newBuilder()
         .setPeer(now.getPeer())
         .setMember(now.getMember())
-        .setMayLead(gate.open())
+        .setMayLead(gate.open() && !members.isWitness())
+        .setWitness(members.isWitness())
         .setShards(now.getShards())
         .setShardsVersion(now.getShardsVersion())
         .build();
@@ -225,6 +226,11 @@ public final class MemberCalls {
     if (division.isEmpty() || !division.get().getInfo().isLeaderReady()) {
       return retry(self + " does not lead " + log);
     }
+    if (request.getChangeRole()
+        && !request.getVoting()
+        && request.getAdd().equals(server.getId().toString())) {
+      return retry(self + " still leads " + log); // Ratis would let it lead on without a vote
+    }
     return change(log, arguments(division.get().getRaftConf(), request, options));
   }
 
@@ -248,17 +254,22 @@ public final class MemberCalls {
         adds
             ? RaftNames.node(RaftPeerId.valueOf(request.getAdd())).orElseThrow()
             : new NodeId(request.getRemove());
+    RaftPeerId name = RaftPeerId.valueOf(adds ? request.getAdd() : node.toString());
+    boolean keepsRole =
+        !request.getChangeRole()
+            && now.getPeer(name, RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER) != null;
+    boolean voting = keepsRole ? now.getPeer(name) != null : request.getVoting();
     voters.removeIf(peer -> RaftNames.node(peer.getId()).filter(node::equals).isPresent());
     listeners.removeIf(peer -> RaftNames.node(peer.getId()).filter(node::equals).isPresent());
     if (adds) {
-      RaftPeerRole role = request.getVoting() ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER;
+      RaftPeerRole role = voting ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER;
       RaftPeer added =
           RaftPeer.newBuilder()
-              .setId(request.getAdd())
+              .setId(name)
               .setAddress(request.getAddress())
               .setStartupRole(role)
               .build();
-      (request.getVoting() ? voters : listeners).add(added);
+      (voting ? voters : listeners).add(request.getWitness() ? RaftNames.witness(added) : added);
     }
     return change.setServersInNewConf(voters).setListenersInNewConf(listeners).build();
   }

@@ -12,6 +12,7 @@ import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import dev.marmot.shaded.ratis.server.RaftConfiguration;
 import dev.marmot.shaded.ratis.server.RaftServer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -29,13 +30,17 @@ final class Members {
   private final Map<LogId, Roles> roles = new ConcurrentHashMap<>();
   private volatile Everybody latest;
   private final RaftPeerId self;
+  private final boolean witness;
   private final LogCopies copies;
   private final AddressBook book;
 
   /**
    * @param first used until the order log says who takes part, and for the addresses of founders
+   * @param witness whether this node is one
    */
-  Members(List<Member> first, RaftPeerId self, LogCopies copies, AddressBook book) {
+  Members(
+      List<Member> first, RaftPeerId self, boolean witness, LogCopies copies, AddressBook book) {
+    this.witness = witness;
     this.book = book;
     this.latest = new Everybody(null, book.all(), first);
     this.self = self;
@@ -84,7 +89,7 @@ final class Members {
     for (RaftPeerRole role : List.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)) {
       peers.addAll(peers(log, role));
     }
-    return peers;
+    return peers.stream().distinct().toList(); // a member whose role is changing has both
   }
 
   private List<RaftPeer> peers(LogId log, RaftPeerRole role) {
@@ -97,12 +102,32 @@ final class Members {
     return roles(log).map(Roles::voters).orElse(Set.of());
   }
 
+  boolean isWitness() {
+    return witness;
+  }
+
+  /** Whether this node is a member of a log that neither votes nor is about to. */
+  boolean onlyListens(LogId log) {
+    return listeners(log).contains(copies.self()) && !voters(log).contains(copies.self());
+  }
+
+  Set<NodeId> witnesses() {
+    return roles(LogId.ORDER).map(Roles::witnesses).orElse(Set.of());
+  }
+
+  /** The voters of a log that have a database, in order of their ids. */
+  List<NodeId> votingServers(LogId log) {
+    Set<NodeId> witnesses = witnesses();
+    return voters(log).stream().filter(node -> !witnesses.contains(node)).toList();
+  }
+
   Set<NodeId> listeners(LogId log) {
     return roles(log).map(Roles::listeners).orElse(Set.of());
   }
 
   /** The nodes of a log, in order of their ids; they are asked for often and change seldom. */
-  private record Roles(RaftConfiguration of, Set<NodeId> voters, Set<NodeId> listeners) {}
+  private record Roles(
+      RaftConfiguration of, Set<NodeId> voters, Set<NodeId> listeners, Set<NodeId> witnesses) {}
 
   private Optional<Roles> roles(LogId log) {
     RaftConfiguration now = configuration(log).orElse(null);
@@ -111,15 +136,21 @@ final class Members {
     }
     Roles known = roles.get(log);
     if (known == null || known.of() != now) {
-      known = new Roles(now, nodes(now, RaftPeerRole.FOLLOWER), nodes(now, RaftPeerRole.LISTENER));
+      Collection<RaftPeer> voters = now.getAllPeers(RaftPeerRole.FOLLOWER);
+      known =
+          new Roles(
+              now,
+              nodes(voters),
+              nodes(now.getAllPeers(RaftPeerRole.LISTENER)),
+              nodes(voters.stream().filter(RaftNames::isWitness).toList()));
       roles.put(log, known);
     }
     return Optional.of(known);
   }
 
-  private static Set<NodeId> nodes(RaftConfiguration members, RaftPeerRole role) {
+  private static Set<NodeId> nodes(Collection<RaftPeer> peers) {
     Set<NodeId> nodes = new TreeSet<>();
-    members.getAllPeers(role).forEach(peer -> RaftNames.node(peer.getId()).ifPresent(nodes::add));
+    peers.forEach(peer -> RaftNames.node(peer.getId()).ifPresent(nodes::add));
     return Collections.unmodifiableSet(nodes);
   }
 

@@ -15,12 +15,14 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerCallException;
 import dev.marmot.raft.PeerMethod;
+import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.disk.StateFile;
 import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.raft.ratis.peer.Peers;
 import dev.marmot.shaded.ratis.protocol.RaftPeerId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds nodes to all logs and removes them, one log after the other. Confined to the membership
- * thread, where it waits for other nodes.
+ * Adds nodes to all logs, changes whether they vote, and removes them, one log after the other.
+ * Confined to the membership thread, where it waits for other nodes.
  *
  * <p>Each step looks at what is, so a change that broke off in the middle is finished by asking for
  * it again, at any member.
@@ -103,7 +105,8 @@ final class MembershipChange {
               .setLog(log.number())
               .setAdd(newcomer.getPeer())
               .setAddress(member.address())
-              .setVoting(voting)
+              .setVoting(voting || newcomer.getWitness())
+              .setWitness(newcomer.getWitness())
               .build();
       configure(log, request, what, ADD_LIMIT, answers);
       logger
@@ -147,7 +150,9 @@ final class MembershipChange {
     if (in.isEmpty()) {
       throw new IllegalStateException(what + "it is not a member of the cluster");
     }
-    checkQuorum(node, force, what);
+    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
+    after.remove(node);
+    checkQuorum(after, force, what, "start the others first, or force it");
     Optional<Member> address =
         members.all().stream().filter(member -> member.id().equals(node)).findFirst();
     ConfigureRequest.Builder request = ConfigureRequest.newBuilder().setRemove(node.value());
@@ -157,6 +162,46 @@ final class MembershipChange {
       logger.atInfo().addKeyValue("log", log).addKeyValue("node", node).log("member removed");
     }
     tell(node, address);
+  }
+
+  void setVoting(NodeId node, boolean voting) throws InterruptedException {
+    String what =
+        "cannot %s: ".formatted(voting ? "make " + node + " vote" : "take the vote from " + node);
+    Member member =
+        members.all().stream()
+            .filter(one -> one.id().equals(node))
+            .findFirst()
+            .orElseThrow(
+                () -> new IllegalStateException(what + "it is not a member of the cluster"));
+    if (members.witnesses().contains(node)) {
+      throw new IllegalStateException(what + "a witness always votes; remove it instead");
+    }
+    if (voting && !alive(peers.to(node))) {
+      throw new ChangeException(Outcome.NOT_NOW, what + "it does not answer; start it first");
+    }
+    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
+    var unused = voting ? after.add(node) : after.remove(node);
+    checkQuorum(after, false, what, "start the others first");
+    // The order log last: once it shows the new role, all logs have it.
+    for (LogId log : copies.logs().stream().sorted(Comparator.reverseOrder()).toList()) {
+      RaftPeerId name =
+          members
+              .peer(log, node)
+              .orElseThrow(
+                  () ->
+                      new ChangeException(
+                          Outcome.NOT_NOW, what + "it is still joining; repeat the request later"));
+      ConfigureRequest request =
+          ConfigureRequest.newBuilder()
+              .setLog(log.number())
+              .setAdd(name.toString())
+              .setAddress(member.address())
+              .setVoting(voting)
+              .setChangeRole(true)
+              .build();
+      configure(log, request, what, REMOVE_LIMIT, () -> true);
+    }
+    logger.atInfo().addKeyValue("node", node).addKeyValue("voting", voting).log("role changed");
   }
 
   /** If the removed node is up, it need not find out by itself. */
@@ -172,13 +217,15 @@ final class MembershipChange {
     peers.forget(node);
   }
 
-  private void checkQuorum(NodeId node, boolean force, String what) {
+  private void checkQuorum(Set<NodeId> after, boolean force, String what, String remedy) {
     Set<NodeId> voters = members.voters(LogId.ORDER);
-    Set<NodeId> after = new TreeSet<>(voters);
-    after.remove(node);
     if (after.isEmpty()) {
       throw new IllegalStateException(
           what + "it is the only voting member; to shut the cluster down, stop the nodes");
+    }
+    if (members.witnesses().containsAll(after)) {
+      throw new IllegalStateException(
+          what + "only witnesses would vote; make another member with a database vote first");
     }
     Set<NodeId> up = new TreeSet<>();
     for (NodeId voter : voters) {
@@ -195,14 +242,17 @@ final class MembershipChange {
                       + " that is left")
                   .formatted(up.size(), voters.size(), up));
     }
+    after.stream()
+        .filter(added -> !voters.contains(added))
+        .forEach(up::add); // it has just answered
     up.retainAll(after);
     if (!force && up.size() <= after.size() / 2) {
       throw new ChangeException(
           Outcome.NOT_NOW,
           what
               + ("only %d of the %d voting members that remain are up (%s), so the cluster would"
-                      + " lose its quorum; start the others first, or force it")
-                  .formatted(up.size(), after.size(), up));
+                      + " lose its quorum; %s")
+                  .formatted(up.size(), after.size(), up, remedy));
     }
   }
 
@@ -217,7 +267,7 @@ final class MembershipChange {
 
   /** A leader that removes itself leaves its log without one for a while. */
   private void leadElsewhere(LogId log, NodeId node) {
-    for (NodeId to : members.voters(log)) {
+    for (NodeId to : members.votingServers(log)) {
       if (logs.leader(log).filter(node::equals).isEmpty()) {
         return;
       }
@@ -244,6 +294,10 @@ final class MembershipChange {
     String last = "it has no leader now";
     boolean asked = false;
     while (System.nanoTime() < deadline) {
+      if (request.getChangeRole() && !request.getVoting()) {
+        RaftNames.node(RaftPeerId.valueOf(request.getAdd()))
+            .ifPresent(node -> leadElsewhere(log, node));
+      }
       Optional<NodeId> leader = logs.leader(log);
       if (leader.isPresent()) {
         try {

@@ -2,6 +2,7 @@ package dev.marmot.raft.ratis;
 
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftOptions;
@@ -96,10 +97,10 @@ final class RaftAssembly {
   }
 
   /** Everything, not yet on the network. */
-  Running assemble(RaftDirectory directory) throws IOException {
+  Running assemble(RaftDirectory directory, Set<NodeId> witnesses) throws IOException {
     StateFile state = directory.state(options);
     RemovalSignal.check(state, options.self());
-    List<RaftPeer> founders = founders(directory, state);
+    List<RaftPeer> founders = founders(directory, state, witnesses);
     ScheduledThreadPoolExecutor timer = newThread("raft-timer");
     ScheduledThreadPoolExecutor worker = newThread("raft-worker");
     Peers peers = new Peers(options, timer);
@@ -114,7 +115,8 @@ final class RaftAssembly {
     handlers.putAll(gossip.handlers());
     RaftServer server = server(directory, state, founders, copies, handlers, book);
     copies.serve(server);
-    Members members = new Members(options.members(), self, copies, book);
+    Members members =
+        new Members(options.members(), self, witnesses.contains(options.self()), copies, book);
     LocalLogs logs = new LocalLogs(options.self(), groups, server, copies, members);
     handlers.putAll(LogCalls.handlers(logs));
     LeadershipGate gate = new LeadershipGate(notToLead, server, groups, logs, copies, timer);
@@ -150,9 +152,10 @@ final class RaftAssembly {
   }
 
   /** With whom logs that are not there yet begin; those that are there are mended. */
-  private List<RaftPeer> founders(RaftDirectory directory, StateFile state) throws IOException {
+  private List<RaftPeer> founders(RaftDirectory directory, StateFile state, Set<NodeId> witnesses)
+      throws IOException {
     boolean member = state.state().getMember();
-    List<RaftPeer> founders = member ? RatisServers.founders(options) : List.of();
+    List<RaftPeer> founders = member ? RatisServers.founders(options, witnesses) : List.of();
     directory.mend(founders);
     // Also of one that died before it knew itself a member: the others may know its address by
     // then.
@@ -203,6 +206,9 @@ final class RaftAssembly {
     now.gossip().start();
     now.gate().start();
     now.leadership().start();
+    if (now.members().isWitness()) {
+      new WitnessHandover(now.members(), now.copies(), now.logs(), now.timer()).start();
+    }
     new SilentLeaders(now.copies(), now.members(), now.watch()).start();
     new LogKeeper(
             groups,

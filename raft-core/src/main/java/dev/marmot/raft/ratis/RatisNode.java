@@ -8,6 +8,7 @@ import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.OrderedLogs.Listener;
 import dev.marmot.raft.ProposalException;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.RaftOptions;
@@ -116,7 +117,7 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
-  public synchronized void start() throws IOException {
+  public synchronized void start(Set<NodeId> witnesses) throws IOException {
     if (started) {
       throw new IllegalStateException("cannot start a node twice");
     }
@@ -125,7 +126,7 @@ public final class RatisNode implements RaftNode {
     RaftDirectory directory = RaftDirectory.open(options.directory(), groups);
     try {
       RatisServers.checkPort(options.bindHost(), options.bindPort());
-      Running now = assembly.assemble(directory);
+      Running now = assembly.assemble(directory, Set.copyOf(witnesses));
       running = now; // whoever calls at once finds the node
       assembly.begin(now);
     } catch (IOException | RuntimeException e) {
@@ -224,6 +225,12 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public Set<NodeId> witnesses() {
+    Running now = running;
+    return now == null ? Set.of() : now.members().witnesses();
+  }
+
+  @Override
   public String name() {
     Running now = running;
     return now == null ? "" : now.state().state().getPeer();
@@ -245,6 +252,11 @@ public final class RatisNode implements RaftNode {
   @Override
   public CompletionStage<Void> remove(NodeId node, boolean force) {
     return change(now -> now.membership().remove(node, force));
+  }
+
+  @Override
+  public CompletionStage<Void> setVoting(NodeId node, boolean voting) {
+    return change(now -> now.membership().setVoting(node, voting));
   }
 
   @Override

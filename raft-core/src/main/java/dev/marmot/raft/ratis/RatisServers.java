@@ -2,6 +2,7 @@ package dev.marmot.raft.ratis;
 
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NetworkFaults;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.peer.AddressBook;
@@ -60,7 +61,9 @@ final class RatisServers {
     server
         .getServerRpc()
         .addRaftPeers(
-            founders(options).stream().filter(peer -> !peer.getId().equals(self)).toList());
+            founders(options, Set.of()).stream()
+                .filter(peer -> !peer.getId().equals(self))
+                .toList());
     return server;
   }
 
@@ -106,8 +109,14 @@ final class RatisServers {
   }
 
   /** With whom the logs of a new cluster begin. */
-  static List<RaftPeer> founders(RaftOptions options) {
-    return options.members().stream().map(RaftNames::founder).toList();
+  static List<RaftPeer> founders(RaftOptions options, Set<NodeId> witnesses) {
+    return options.members().stream()
+        .map(
+            member ->
+                witnesses.contains(member.id())
+                    ? RaftNames.witness(RaftNames.founder(member))
+                    : RaftNames.founder(member))
+        .toList();
   }
 
   /** Ratis itself only logs the ones that did not load. */

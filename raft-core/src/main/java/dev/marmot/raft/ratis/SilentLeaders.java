@@ -190,10 +190,11 @@ final class SilentLeaders {
       return; // almost always
     }
     RaftServer.Division division = copies.division(copy.log()).orElse(null);
-    if (division == null || !division.getInfo().isFollower()) {
+    if (division == null || !division.getInfo().isFollower() || members.onlyListens(copy.log())) {
       return;
     }
-    List<NodeId> voters = List.copyOf(members.voters(copy.log()));
+    List<NodeId> voters = members.votingServers(copy.log()); // a witness stands last
+
     int turn = Patience.turn(copy.log(), voters, told.leader(), copies.self());
     boolean known = division.getInfo().getLeaderId() != null;
     OptionalLong quiet =

@@ -98,6 +98,8 @@ final class HelpExamples {
       marmot join --to alpha:8610
       # Remove node 4.
       marmot remove --node 4
+      # Make node 4 a read replica.
+      marmot voting off --node 4
       # Back up the local node to a file.
       marmot snapshot save backup.db
       # List the contents of a snapshot store.

@@ -23,7 +23,8 @@ final class HelpLayout {
           TaskGroup.of("Wait for replication", "barrier position wait"),
           TaskGroup.of("Check and repair data", "verify conflicts held retry removals schema"),
           TaskGroup.of(
-              "Manage the cluster", "primary writers shards move drain rebalance join remove"),
+              "Manage the cluster",
+              "primary writers shards move drain rebalance join remove voting"),
           TaskGroup.of("Back up and recover", "snapshot reset recover"),
           TaskGroup.of("Stream changes", "feed watch"),
           TaskGroup.of("Secure the cluster", "certs user"),

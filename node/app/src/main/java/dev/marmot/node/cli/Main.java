@@ -150,6 +150,7 @@ public final class Main implements Runnable {
     all.put("rebalance", () -> new RebalanceCommand(environment));
     all.put("join", () -> new JoinCommand(environment));
     all.put("remove", () -> new RemoveCommand(environment));
+    all.put("voting", () -> new VotingCommand(environment));
     all.put("recover", () -> new RecoverCommand(environment));
     all.put("reset", () -> new ResetCommand(environment));
     all.put("verify", () -> new VerifyCommand(environment));

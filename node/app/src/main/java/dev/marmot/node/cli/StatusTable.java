@@ -20,9 +20,34 @@ final class StatusTable {
         .append(status.getCluster());
     text.append(": ").append(status.getState());
     text.append(status.getReady() ? ", ready" : ", not ready").append('\n');
-    new TextTable()
-        .row("  version", status.getVersion())
-        .row("  format", format(status))
+    TextTable facts =
+        new TextTable().row("  version", status.getVersion()).row("  format", format(status));
+    if (status.getMembersList().stream()
+        .anyMatch(member -> member.getNode() == status.getNode() && member.getWitness())) {
+      facts.row("  database", "none; this node is a witness");
+    } else {
+      database(facts, status);
+    }
+    facts
+        .row("  security", status.getPeerSecurity() + certificates(status))
+        .row("  up", uptime(Duration.ofSeconds(status.getUptimeSeconds())))
+        .appendTo(text);
+    members(text, status.getMembersList());
+    logs(text, status.getLogsList());
+    if (!status.getCatchingUp().isEmpty()) {
+      text.append("\ncatching up: ").append(status.getCatchingUp());
+    }
+    status.getReasonsList().forEach(reason -> text.append("\nnot ready: ").append(reason));
+    status.getWarningsList().forEach(warning -> text.append("\nwarning: ").append(warning));
+    witnesses(text, status);
+    if (!status.getLastError().isEmpty()) {
+      text.append("\nlast error: ").append(status.getLastError());
+    }
+    return text.toString().stripTrailing();
+  }
+
+  private static void database(TextTable facts, StatusReply status) {
+    facts
         .row("  database", status.getDatabase())
         .row("  writers", status.hasPrimary() ? PrimaryCommand.words(status.getPrimary()) : "-")
         .row(
@@ -56,21 +81,7 @@ final class StatusTable {
                 + " rejected rows, "
                 + status.getParkedRows()
                 + " deferred")
-        .row("  schema", schema(status.getSchema()))
-        .row("  security", status.getPeerSecurity() + certificates(status))
-        .row("  up", uptime(Duration.ofSeconds(status.getUptimeSeconds())))
-        .appendTo(text);
-    members(text, status.getMembersList());
-    logs(text, status.getLogsList());
-    if (!status.getCatchingUp().isEmpty()) {
-      text.append("\ncatching up: ").append(status.getCatchingUp());
-    }
-    status.getReasonsList().forEach(reason -> text.append("\nnot ready: ").append(reason));
-    status.getWarningsList().forEach(warning -> text.append("\nwarning: ").append(warning));
-    if (!status.getLastError().isEmpty()) {
-      text.append("\nlast error: ").append(status.getLastError());
-    }
-    return text.toString().stripTrailing();
+        .row("  schema", schema(status.getSchema()));
   }
 
   private static String format(StatusReply status) {
@@ -109,7 +120,7 @@ final class StatusTable {
             .row("NODE", "ADDRESS", "REACHABLE", "POSITION", "VERSION", "FORMAT", "WHY NOT");
     for (MemberStatus member : members) {
       table.row(
-          "n" + member.getNode(),
+          name(member),
           member.getAddress(),
           member.getReachable() ? "yes" : "no",
           index(member.getPosition()),
@@ -118,6 +129,25 @@ final class StatusTable {
           member.getReason());
     }
     table.appendTo(text.append('\n'));
+  }
+
+  /** The node, with its role unless it is a voting server. */
+  static String name(MemberStatus member) {
+    String role = member.getNonVoting() ? " (non-voting)" : "";
+    return "n" + member.getNode() + (member.getWitness() ? " (witness)" : role);
+  }
+
+  /** A witness's problem endangers the servers, so each of them shows it. */
+  private static void witnesses(StringBuilder text, StatusReply status) {
+    for (MemberStatus member : status.getMembersList()) {
+      String problem = member.getSummary().getProblem();
+      if (member.getWitness()
+          && member.getReachable()
+          && member.getNode() != status.getNode()
+          && !problem.isEmpty()) {
+        text.append("\nwarning: n").append(member.getNode()).append(": ").append(problem);
+      }
+    }
   }
 
   private static void logs(StringBuilder text, List<RaftLogStatus> logs) {

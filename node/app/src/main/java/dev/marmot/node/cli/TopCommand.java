@@ -69,7 +69,7 @@ final class TopCommand extends PaneCommand {
       NodeSummary told = member.getSummary();
       Long rows = before.get(member.getNode());
       nodes.row(
-          "n" + member.getNode(),
+          StatusTable.name(member),
           member.getReachable()
               ? told.getState()
               : "DOWN since " + TimeUnit.MILLISECONDS.toSeconds(member.getSilentMillis()) + " s",

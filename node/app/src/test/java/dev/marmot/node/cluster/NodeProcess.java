@@ -52,6 +52,14 @@ final class NodeProcess {
     return new NodeProcess(id, directory, panePort, changed);
   }
 
+  /** The same node as a witness, not started. */
+  NodeProcess asWitness() {
+    List<String> changed = new ArrayList<>(options);
+    changed.removeIf(option -> option.startsWith("--db-path="));
+    changed.add("--witness");
+    return new NodeProcess(id, directory, panePort, changed);
+  }
+
   /** The same node, told to join the cluster of another one instead of beginning one. */
   NodeProcess joining(NodeProcess member) {
     List<String> changed = new ArrayList<>(options);

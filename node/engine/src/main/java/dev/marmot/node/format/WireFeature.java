@@ -6,6 +6,11 @@ package dev.marmot.node.format;
  * The receiver goes by that mark alone, since nodes learn of the switch at different times.
  */
 public enum WireFeature {
+  /**
+   * Witnesses and a choice of voters: an older node would wait for the former and undo the latter.
+   */
+  MEMBER_ROLES(3),
+
   /** {@code Record.unfinished}: a colliding row waits for the rest of a split transaction. */
   UNFINISHED_RECORDS(3),
 

@@ -7,19 +7,27 @@ import java.util.Optional;
  * Who writes, and what runs around the application. Immutable.
  *
  * @param election this node's part in choosing a primary
+ * @param membership what kind of member it is
  * @param exec the application that this node supervises
  * @param proxy the HTTP proxy in front of the application
  */
 public record AvailabilityConfig(
-    ElectionConfig election, Optional<ExecConfig> exec, Optional<ProxyConfig> proxy) {
+    ElectionConfig election,
+    MembershipConfig membership,
+    Optional<ExecConfig> exec,
+    Optional<ProxyConfig> proxy) {
   static void describe(List<NodeOptions.Option> spec) {
     ElectionConfig.describe(spec);
+    MembershipConfig.describe(spec);
     ExecConfig.describe(spec);
     ProxyConfig.describe(spec);
   }
 
   static AvailabilityConfig read(ConfigValues values) {
     return new AvailabilityConfig(
-        ElectionConfig.read(values), ExecConfig.read(values), ProxyConfig.read(values));
+        ElectionConfig.read(values),
+        MembershipConfig.read(values),
+        ExecConfig.read(values),
+        ProxyConfig.read(values));
   }
 }

@@ -218,6 +218,9 @@ public final class NodeConfigLoader {
   }
 
   private Optional<Path> database() {
+    if (values.given("witness").filter(given -> given.matches("true|1")).isPresent()) {
+      return Optional.of(Path.of(""));
+    }
     if (values.given("db-path").isEmpty()) {
       values.fault("db-path", "is required: the SQLite file to replicate", "");
     }

@@ -11,13 +11,14 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.ratis.peer.PeerClient;
-import dev.marmot.sqlite.ReplicaState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -60,7 +61,8 @@ public record RollCall(List<RollReply> answers, List<String> silent) {
   public static Map<String, PeerHandler> handlers(
       NodeConfig config,
       NodeIdentity identity,
-      Supplier<ReplicaState> state,
+      BooleanSupplier began,
+      IntPredicate hasTakenPart,
       Supplier<String> history) {
 
     return Map.ofEntries(
@@ -70,8 +72,8 @@ public record RollCall(List<RollReply> answers, List<String> silent) {
                     .setClusterName(identity.getClusterName())
                     .setSelf(Identities.address(config.member()))
                     .addAllFounders(identity.getMembersList())
-                    .setBegan(state.get().position() >= 0)
-                    .setKnowsAsker(state.get().minEpoch().containsKey(request.getNode()))
+                    .setBegan(began.getAsBoolean())
+                    .setKnowsAsker(hasTakenPart.test(request.getNode()))
                     .setHistory(history.get())
                     .build()));
   }

@@ -52,6 +52,13 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
     Map<String, String> effective = new TreeMap<>(values);
     effective.remove(ExecConfig.OPTION); // the application would start itself
     NodeConfig config = NodeConfigLoader.load(effective, environment);
+
+    if (config.witness()) {
+      throw new InvalidConfigException(
+          List.of(
+              new ConfigFault(
+                  "witness", "cannot be embedded; use `marmot run --witness`", "true")));
+    }
     List<String> warnings = new ArrayList<>(config.notes());
     Set<String> known = NodeOptions.names();
     for (String name : values.keySet()) {

@@ -56,7 +56,7 @@ public final class TurnDealer {
             .filter(status -> status.leader().equals(Optional.of(self)))
             .orElseThrow(() -> new IllegalStateException(self + " does not lead the order log"));
     long now = System.nanoTime();
-    int members = node.members().size();
+    int members = node.servers().size();
     book.merge(request.getKnown());
     List<SinkTurn> dealt = turns.deal(request, order.term(), members, now);
     if (turns.knowsAll(members, now)) {

@@ -51,6 +51,7 @@ public final class Identities {
         .addAllMembers(members)
         .addAllExcluded(config.replication().excluded().globs())
         .setSchema(config.replication().schema().replicates())
+        .setWitness(config.witness())
         .build();
   }
 
@@ -197,6 +198,9 @@ public final class Identities {
     }
     String one = "node " + theirs.getNodeId() + " was started";
     String other = "node " + mine.getNodeId();
+    if (mine.getWitness() || theirs.getWitness()) {
+      return differ(one, other, theirs, mine); // the rest is about databases
+    }
     return differ(one, other, theirs, mine)
         .or(() -> differ(one, other, theirs.getExcludedList(), mine.getExcludedList()))
         .or(() -> differ(one, other, theirs.getSchema(), mine.getSchema()))

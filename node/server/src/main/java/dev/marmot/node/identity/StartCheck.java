@@ -105,4 +105,35 @@ public final class StartCheck {
     }
     return Optional.empty();
   }
+
+  /** Why a directory cannot be used by this kind of node; empty when it can. */
+  public static Optional<String> kindRefusal(NodeIdentity stored, boolean witness, Path directory) {
+    return stored.getWitness() == witness
+        ? Optional.empty()
+        : Optional.of(
+            "cannot start node %d: directory %s belongs to %s; start it %s --witness, or move the directory aside and start it with --join and --replace"
+                .formatted(
+                    stored.getNodeId(),
+                    directory,
+                    witness ? "a node with a database" : "a witness",
+                    witness ? "without" : "with"));
+  }
+
+  /**
+   * Why a witness must not start; empty when it may.
+   *
+   * @param bound whether it may have voted
+   */
+  public static Optional<String> witnessRefusal(
+      NodeIdentity wanted, Path directory, NodeIdentity stored, boolean bound) {
+    return Identities.leftOut(stored, wanted)
+        .or(
+            () ->
+                Identities.differsFromDirectory(stored, wanted, bound)
+                    .map(
+                        other ->
+                            "directory %s does not match: %s; start it with its original options, or move the directory aside and start it with --join and --replace"
+                                .formatted(directory, other)))
+        .map(why -> "cannot start node %d: %s".formatted(wanted.getNodeId(), why));
+  }
 }

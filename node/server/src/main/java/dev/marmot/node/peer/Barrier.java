@@ -39,7 +39,7 @@ public final class Barrier {
     long deadline = System.nanoTime() + timeout.toNanos();
     List<CompletableFuture<Long>> flushed = new ArrayList<>();
     CompletableFuture<Long> own = new CompletableFuture<>();
-    for (Member member : raft.members()) {
+    for (Member member : raft.servers()) {
       CompletableFuture<Long> flush = named(member, PeerCalls.flush(raft, member.id(), timeout));
       flushed.add(flush);
       if (member.id().equals(self)) {
@@ -59,7 +59,7 @@ public final class Barrier {
   private CompletableFuture<Long> onOthers(long position, long deadline) {
     Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
     List<CompletableFuture<Long>> reached = new ArrayList<>();
-    for (Member member : raft.members()) {
+    for (Member member : raft.servers()) {
       reached.add(named(member, PeerCalls.await(raft, member.id(), position, left)));
     }
     return all(reached);

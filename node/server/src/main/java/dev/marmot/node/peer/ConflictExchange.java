@@ -77,7 +77,7 @@ public final class ConflictExchange implements AutoCloseable {
   }
 
   public void start() {
-    rounds.start(raft, this::round);
+    rounds.start(raft::servers, this::round);
   }
 
   private void round(List<Member> others) {

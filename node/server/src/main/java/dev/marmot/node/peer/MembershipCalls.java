@@ -18,6 +18,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
@@ -35,7 +36,7 @@ public final class MembershipCalls {
   public static final PeerMethod<JoinRequest, JoinReply> JOIN =
       new PeerMethod<>("join", JoinRequest.parser(), JoinReply.parser(), Audience.FORMER_MEMBERS);
 
-  /** Members from this number on are full copies that do not vote. */
+  /** Nodes that join a cluster with so many voters do not vote. */
   private static final int MOST_VOTERS = 5;
 
   private MembershipCalls() {}
@@ -95,7 +96,7 @@ public final class MembershipCalls {
         joining == 0 || tooOld.isPresent()
             ? CompletableFuture.completedFuture(tooOld)
             : former.refusal(new NodeId(joining), "");
-    return refusal.thenApply(why -> describe(identity, raft, life, why.orElse("")));
+    return refusal.thenApply(why -> describe(identity, raft, life, why.orElse(""), format));
   }
 
   /** What this node knows of another one, or of a former life of it. */
@@ -118,10 +119,14 @@ public final class MembershipCalls {
     return known.build();
   }
 
-  private static DescribeReply describe(
-      NodeIdentity identity, RaftNode raft, KnownLife known, String refusal) {
+  static DescribeReply describe(
+      NodeIdentity identity, RaftNode raft, KnownLife known, String refusal, ClusterFormat format) {
     DescribeReply.Builder reply =
-        DescribeReply.newBuilder().setIdentity(identity).setKnown(known).setRefusal(refusal);
+        DescribeReply.newBuilder()
+            .setIdentity(identity)
+            .setKnown(known)
+            .setRefusal(refusal)
+            .setClusterFormat(format.current());
     raft.members().forEach(member -> reply.addMembers(Identities.address(member)));
     return reply.build();
   }
@@ -137,7 +142,7 @@ public final class MembershipCalls {
       return CompletableFuture.completedFuture(JoinReply.newBuilder().setRemoved(true).build());
     }
     Member member = new Member(id, request.getMember().getHost(), request.getMember().getPort());
-    long others = raft.members().stream().filter(one -> !one.id().equals(id)).count();
+
     Optional<String> tooOld = format.refusal(id.value(), request.getSupportedFormat());
     CompletionStage<Optional<String>> refusal =
         request.getReplace() || tooOld.isPresent()
@@ -148,7 +153,15 @@ public final class MembershipCalls {
             why.isPresent()
                 ? CompletableFuture.completedFuture(
                     JoinReply.newBuilder().setRefusal(why.get()).build())
-                : raft.add(member, others < MOST_VOTERS)
+                : raft.add(member, !request.getNonVoting() && votes(raft, id))
                     .thenApply(done -> JoinReply.getDefaultInstance()));
+  }
+
+  /** A node that replaces its former self inherits its role. */
+  private static boolean votes(RaftNode raft, NodeId node) {
+    Set<NodeId> nonVoters = raft.nonVoters();
+    return raft.name(node).isPresent()
+        ? !nonVoters.contains(node)
+        : raft.members().size() - nonVoters.size() < MOST_VOTERS;
   }
 }

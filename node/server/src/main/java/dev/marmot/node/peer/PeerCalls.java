@@ -59,31 +59,7 @@ public final class PeerCalls {
       Consumer<NodeIdentity> introduced,
       ClusterFormat format) {
     return Map.ofEntries(
-        HELLO.by(
-            request -> {
-              Optional<String> tooOld =
-                  format.refusal(
-                      request.getIdentity().getNodeId(), request.getFormats().getSupported());
-              if (tooOld.isPresent() && request.hasIdentity() && !request.hasFormats()) {
-                // A node of format 2 shows the text of a failed call, but not that of a refusal.
-                return CompletableFuture.failedFuture(new IllegalStateException(tooOld.get()));
-              }
-              String refusal =
-                  Identities.differsFromPeer(identity, request.getIdentity()).orElse("");
-              introduced.accept(request.getIdentity());
-              Standing now = standing.get();
-              HelloReply.Builder reply =
-                  HelloReply.newBuilder()
-                      .setIdentity(identity)
-                      .setRefusal(refusal)
-                      .setFormats(format.report())
-                      .setPosition(now.position())
-                      .setName(now.name())
-                      .setReplicating(now.replicating());
-              now.summary().ifPresent(reply::setSummary);
-              return CompletableFuture.completedFuture(
-                  reply.setNowMillis(System.currentTimeMillis()).build());
-            }),
+        helloHandler(identity, standing, introduced, format),
         FLUSH.by(
             request ->
                 replicator
@@ -94,6 +70,48 @@ public final class PeerCalls {
                 replicator
                     .reached(request.getPosition())
                     .thenApply(at -> AwaitPositionReply.newBuilder().setPosition(at).build())));
+  }
+
+  /** What a witness answers: it has no commits of its own. */
+  public static Map<String, PeerHandler> witnessHandlers(
+      NodeIdentity identity,
+      Supplier<Standing> standing,
+      Consumer<NodeIdentity> introduced,
+      ClusterFormat format) {
+    return Map.ofEntries(
+        helloHandler(identity, standing, introduced, format),
+        FLUSH.atOnce(request -> FlushReply.getDefaultInstance()));
+  }
+
+  private static Map.Entry<String, PeerHandler> helloHandler(
+      NodeIdentity identity,
+      Supplier<Standing> standing,
+      Consumer<NodeIdentity> introduced,
+      ClusterFormat format) {
+    return HELLO.by(
+        request -> {
+          Optional<String> tooOld =
+              format.refusal(
+                  request.getIdentity().getNodeId(), request.getFormats().getSupported());
+          if (tooOld.isPresent() && request.hasIdentity() && !request.hasFormats()) {
+            // A node of format 2 shows the text of a failed call, but not that of a refusal.
+            return CompletableFuture.failedFuture(new IllegalStateException(tooOld.get()));
+          }
+          String refusal = Identities.differsFromPeer(identity, request.getIdentity()).orElse("");
+          introduced.accept(request.getIdentity());
+          Standing now = standing.get();
+          HelloReply.Builder reply =
+              HelloReply.newBuilder()
+                  .setIdentity(identity)
+                  .setRefusal(refusal)
+                  .setFormats(format.report())
+                  .setPosition(now.position())
+                  .setName(now.name())
+                  .setReplicating(now.replicating());
+          now.summary().ifPresent(reply::setSummary);
+          return CompletableFuture.completedFuture(
+              reply.setNowMillis(System.currentTimeMillis()).build());
+        });
   }
 
   /** Introduces this node to another one. */

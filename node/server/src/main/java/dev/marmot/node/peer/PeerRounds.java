@@ -3,11 +3,11 @@ package dev.marmot.node.peer;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Asks the other members again and again, on a thread of its own. Thread-safe. */
 final class PeerRounds implements AutoCloseable {
@@ -24,15 +24,20 @@ final class PeerRounds implements AutoCloseable {
   /**
    * Begins.
    *
-   * @param round one round; is given the other members
+   * @param members whom to ask
+   * @param round one round; is given those members without this node
    */
-  void start(RaftNode raft, Consumer<List<Member>> round) {
+  void start(Supplier<List<Member>> members, Consumer<List<Member>> round) {
     JobThread.repeat(
-        timer, "polling the members", Duration.ZERO, every, () -> round.accept(others(raft)));
+        timer,
+        "polling the members",
+        Duration.ZERO,
+        every,
+        () -> round.accept(others(members.get())));
   }
 
-  private List<Member> others(RaftNode raft) {
-    return raft.members().stream().filter(member -> !member.id().equals(self)).toList();
+  private List<Member> others(List<Member> members) {
+    return members.stream().filter(member -> !member.id().equals(self)).toList();
   }
 
   @Override

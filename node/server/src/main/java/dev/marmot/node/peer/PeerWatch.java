@@ -89,7 +89,7 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Begins to ask, and to tell what is learnt. */
   public void start(Events events) {
-    rounds.start(raft, others -> round(others, events));
+    rounds.start(raft::members, others -> round(others, events));
   }
 
   private void round(List<Member> others, Events events) {
@@ -324,6 +324,11 @@ public final class PeerWatch implements AutoCloseable {
     /** For how long it has not answered; 0 when it never did. */
     public long silentMillis() {
       return heardNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - heardNanos);
+    }
+
+    /** Whether it answers, and reports that it replicates. */
+    public boolean isReplicating() {
+      return reachable && summary.filter(it -> it.getState().equals("REPLICATING")).isPresent();
     }
 
     /** Whether it replicated when it last answered, and had nothing to send or to complain of. */

@@ -85,7 +85,7 @@ public final class SchemaWatch implements AutoCloseable {
 
   /** Begins to ask. */
   public SchemaWatch start(RaftNode raft) {
-    rounds.start(raft, others -> round(raft, others));
+    rounds.start(raft::servers, others -> round(raft, others));
     return this;
   }
 

@@ -96,7 +96,7 @@ public final class Reset implements AutoCloseable {
       throw invalid(
           "the file is the one that this node replicates; to take the cluster's rows anyway, start"
               + " it with --adopt");
-    } else if (raft.members().size() == 1) {
+    } else if (raft.servers().size() == 1) {
       throw invalid(
           "no other node has the rows of the cluster; stop this one, run `marmot cleanup` on the"
               + " file to keep, move its raft directory aside, and start it again");

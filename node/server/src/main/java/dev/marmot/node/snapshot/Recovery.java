@@ -142,7 +142,7 @@ public final class Recovery implements AutoCloseable {
 
   /** Whether no node is away that might know what those that answer do not. */
   private boolean allReachable() {
-    return raft.members().stream()
+    return raft.servers().stream()
         .map(Member::id)
         .filter(member -> !member.equals(self))
         .allMatch(member -> peers.peer(member).filter(Peer::reachable).isPresent());
@@ -178,7 +178,7 @@ public final class Recovery implements AutoCloseable {
   /** Nodes that stand far enough: the author of a failed migration first, then the farthest. */
   private List<NodeId> donors(long position) {
     List<NodeId> donors = new ArrayList<>();
-    for (Member member : raft.members()) {
+    for (Member member : raft.servers()) {
       Optional<Peer> peer = peers.peer(member.id());
       if (!member.id().equals(self)
           && peer.filter(p -> p.reachable() && p.position() >= position).isPresent()) {
@@ -229,8 +229,22 @@ public final class Recovery implements AutoCloseable {
 
   /** The donor's writes may need this node's copies of the logs, to be ordered at all. */
   private void goOnBefore(NodeId donor, long position) {
+    if (!raft.witnesses().isEmpty() && othersHaveMajority()) {
+      return; // the entries that it would skip are the ones that a witness keeps in case the donor
+      // dies
+    }
     coming = ", which %s completes when its pending writes are replicated".formatted(donor);
     replicator.donorWaits(position);
+  }
+
+  private boolean othersHaveMajority() {
+    Set<NodeId> voters = raft.status().get(0).voters();
+    long replicating =
+        voters.stream()
+            .flatMap(node -> peers.peer(node).stream())
+            .filter(Peer::isReplicating)
+            .count();
+    return replicating > voters.size() / 2;
   }
 
   @Override

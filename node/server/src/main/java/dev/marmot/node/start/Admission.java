@@ -1,5 +1,6 @@
 package dev.marmot.node.start;
 
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.peer.MembershipCalls;
@@ -34,18 +35,18 @@ public final class Admission implements AutoCloseable {
   private final Consumer<Throwable> failed;
   private final Thread thread;
   private final boolean replace;
+  private final boolean nonVoting;
   private JoinReply answer = JoinReply.getDefaultInstance();
   private volatile String waitsFor = "is not a member of the cluster yet";
 
   /**
-   * @param self as the others shall reach this node
-   * @param replace even if a member with this number seems to be alive
    * @param failed told when this node will never be a member
    */
-  public Admission(RaftNode raft, Member self, boolean replace, Consumer<Throwable> failed) {
+  public Admission(RaftNode raft, NodeConfig config, Consumer<Throwable> failed) {
     this.raft = raft;
-    this.replace = replace;
-    this.self = self;
+    this.replace = config.raft().replace();
+    this.nonVoting = config.availability().membership().nonVoting();
+    this.self = config.member();
     this.failed = failed;
     this.thread = new Thread(this::run, self.id() + "-admission");
     this.thread.setDaemon(true);
@@ -61,6 +62,7 @@ public final class Admission implements AutoCloseable {
             .setMember(Identities.address(self))
             .setName(raft.name())
             .setReplace(replace)
+            .setNonVoting(nonVoting)
             .setSupportedFormat(ClusterFormat.SUPPORTED)
             .build();
     try {

@@ -1,5 +1,6 @@
 package dev.marmot.node.start;
 
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
 import java.util.ArrayList;
@@ -42,18 +43,28 @@ final class Comparison {
   record Agreed(boolean take, FirstContent content) implements Outcome {
     /** One that takes the rows of others knows as well as they do what those were. */
     static Agreed of(
-        FirstContent own, FirstContent theirs, boolean take, Map<Integer, Long> files) {
+        FirstContent own,
+        FirstContent theirs,
+        boolean take,
+        Map<Integer, Long> files,
+        List<Integer> witnesses) {
+      boolean witness =
+          own.getIdentity().getWitness(); // it tells late founders what the others had
+
       FirstContent content =
-          (take ? theirs : own)
+          (take || witness ? theirs : own)
               .toBuilder()
                   .setIdentity(own.getIdentity())
                   .clearSeed()
                   .clearBegan()
+                  .clearSupportedFormat()
+                  .clearWitnesses()
+                  .addAllWitnesses(witnesses)
                   .setAgreed(true)
                   .clearFiles()
                   .putAllFiles(files)
                   .build();
-      return new Agreed(take, content);
+      return new Agreed(take && !witness, content);
     }
   }
 
@@ -73,7 +84,11 @@ final class Comparison {
             .filter(Objects::nonNull)
             .toList();
     if (compared.stream().anyMatch(file -> file != own.getIdentity().getFile())) {
-      return replaced(self, "the cluster knows it with another file");
+      return own.getIdentity().getWitness()
+          ? new Replaced(
+              "cannot start node %d: the cluster knows it with another directory, and it must not vote without its raft logs; put the directory back, or start with --join and the raft address of another member"
+                  .formatted(self))
+          : replaced(self, "the cluster knows it with another file");
     }
     for (Map.Entry<Integer, FirstContent> other : others.entrySet()) {
       if (other.getValue().getAgreed()) {
@@ -89,23 +104,62 @@ final class Comparison {
       // It began with the file of each member, and those who remember them are gone.
       return replaced(self, "the cluster replicates already, and no member knows its file");
     }
+    return compare(self, members, known);
+  }
+
+  /** All members have spoken, and none has begun. */
+  private static Outcome compare(int self, Set<Integer> members, Map<Integer, FirstContent> known) {
+    FirstContent own = known.getOrDefault(self, FirstContent.getDefaultInstance());
+    List<Integer> witnesses = new ArrayList<>();
     SortedMap<Integer, FirstContent> bringing = new TreeMap<>();
     Map<Integer, Long> files = new TreeMap<>();
-    for (int node : members) {
+    for (int node : new TreeSet<>(members)) {
       FirstContent content = known.getOrDefault(node, FirstContent.getDefaultInstance());
       files.put(node, content.getIdentity().getFile());
-      if (!content.getTaken() && content.getSeed() == 0) {
+      if (content.getIdentity().getWitness()) {
+        witnesses.add(node);
+      } else if (!content.getTaken() && content.getSeed() == 0) {
         bringing.put(node, content);
       }
     }
     Optional<String> problem =
-        seedProblem(bringing.keySet(), known).or(() -> differences(bringing, known));
+        witnessProblem(self, members, witnesses, known)
+            .or(() -> seedProblem(bringing.keySet(), known))
+            .or(() -> differences(bringing, known));
     if (problem.isPresent()) {
       return new Differing(problem.get());
     }
-    FirstContent seed = known.getOrDefault(own.getSeed(), own);
+    FirstContent seed =
+        own.getIdentity().getWitness()
+            ? bringing.values().stream().findFirst().orElse(own)
+            : known.getOrDefault(own.getSeed(), own);
     boolean take = own.getSeed() != 0 && differ(self, own, own.getSeed(), seed);
-    return Agreed.of(own, seed, take, files);
+    return Agreed.of(own, seed, take, files, witnesses);
+  }
+
+  private static Optional<String> witnessProblem(
+      int self, Set<Integer> members, List<Integer> witnesses, Map<Integer, FirstContent> known) {
+    if (witnesses.containsAll(members)) {
+      return Optional.of("all nodes are witnesses; start at least one with a database");
+    }
+    List<Integer> old =
+        members.stream()
+            .filter(
+                node ->
+                    node != self
+                        && isTooOld(known.getOrDefault(node, FirstContent.getDefaultInstance())))
+            .sorted()
+            .toList();
+    return witnesses.isEmpty() || old.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "a cluster with a witness needs a newer version; upgrade "
+                + ContentDifferences.nodes(old));
+  }
+
+  /** Whether a node that said this does not know witnesses. */
+  static boolean isTooOld(FirstContent said) {
+    return said.getSupportedFormat() < WireFeature.MEMBER_ROLES.format();
   }
 
   private static Replaced replaced(int self, String why) {
@@ -117,7 +171,7 @@ final class Comparison {
 
   /** The others replicate already: they had agreed with this node's file. */
   private static Outcome join(int self, FirstContent own, int node, FirstContent theirs) {
-    boolean differs = differ(self, own, node, theirs);
+    boolean differs = !own.getIdentity().getWitness() && differ(self, own, node, theirs);
     if (differs && own.getSeed() == 0) {
       return new Differing(
           "the file differs from what the cluster began with: %s; start this node with --seed-from"
@@ -128,7 +182,7 @@ final class Comparison {
     Optional<String> onlyHere = differs ? onlyOne(self, own, node, theirs) : Optional.empty();
     return onlyHere.isPresent()
         ? new Differing(onlyHere.get())
-        : Agreed.of(own, theirs, differs, theirs.getFilesMap());
+        : Agreed.of(own, theirs, differs, theirs.getFilesMap(), theirs.getWitnessesList());
   }
 
   private static Optional<String> seedProblem(

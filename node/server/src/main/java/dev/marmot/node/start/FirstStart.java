@@ -1,5 +1,6 @@
 package dev.marmot.node.start;
 
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.start.Comparison.Agreed;
 import dev.marmot.node.start.Comparison.Differing;
@@ -12,6 +13,7 @@ import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.raft.Audience;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
@@ -77,6 +79,11 @@ public final class FirstStart implements AutoCloseable {
     return Map.ofEntries(
         CONTENT.atOnce(
             request -> {
+              if (own.getIdentity().getWitness() && Comparison.isTooOld(request.getMine())) {
+                throw new IllegalStateException(
+                    "node %d is a witness, which needs a newer version on all nodes"
+                        .formatted(self));
+              }
               heard(request.getMine());
               return ContentReply.newBuilder().setMine(said(own, position.getAsLong())).build();
             }));
@@ -87,6 +94,11 @@ public final class FirstStart implements AutoCloseable {
     if (Identities.differsFromPeer(own.getIdentity(), theirs.getIdentity()).isEmpty()) {
       answers.hear(theirs);
     }
+  }
+
+  /** The founders that are witnesses, by the result of a comparison. */
+  public static Set<NodeId> witnesses(FirstContent agreed) {
+    return agreed.getWitnessesList().stream().map(NodeId::new).collect(Collectors.toSet());
   }
 
   /** Whether it was over before this start. */
@@ -121,8 +133,13 @@ public final class FirstStart implements AutoCloseable {
   }
 
   private void ask(RaftNode raft) {
+    // A witness only answers: a node that does not know witnesses must never count it.
     ContentRequest request =
-        ContentRequest.newBuilder().setMine(said(own, position.getAsLong())).build();
+        own.getIdentity().getWitness()
+            ? ContentRequest.newBuilder()
+                .setMine(FirstContent.newBuilder().setSupportedFormat(ClusterFormat.SUPPORTED))
+                .build()
+            : ContentRequest.newBuilder().setMine(said(own, position.getAsLong())).build();
     for (Member member : raft.members()) {
       int node = member.id().value();
       if (node != self && asked.add(node)) {
@@ -164,7 +181,10 @@ public final class FirstStart implements AutoCloseable {
 
   /** What a node tells the others. Pure function. */
   static FirstContent said(FirstContent own, long position) {
-    return own.toBuilder().setBegan(position >= 0).build();
+    return own.toBuilder()
+        .setBegan(position >= 0)
+        .setSupportedFormat(ClusterFormat.SUPPORTED)
+        .build();
   }
 
   private void show(String reason, boolean bad) {

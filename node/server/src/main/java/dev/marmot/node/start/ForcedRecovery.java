@@ -104,6 +104,11 @@ public final class ForcedRecovery implements AutoCloseable {
           "cannot recover from %s: there is no node; give the raft-path of the survivor"
               .formatted(directory));
     }
+    if (NodeDirectory.readOnly(directory).identity().orElseThrow().getWitness()) {
+      throw new IOException(
+          "cannot recover from %s: it belongs to a witness, which has no rows; start it with a surviving server, or recover on that server"
+              .formatted(directory));
+    }
     if (!Files.isRegularFile(database)) {
       throw new IOException(
           "cannot recover from %s: the file %s is lost, and the raft logs hold only the newest"

@@ -47,7 +47,7 @@ public final class Introduction {
     this.trust = trust;
   }
 
-  Introduction(NodeConfig config) {
+  public Introduction(NodeConfig config) {
     this(config.self(), config.security().trust());
   }
 
@@ -167,8 +167,9 @@ public final class Introduction {
    * @param progress told how far it is
    */
   public void bring(
-      List<Address> members, Path directory, Placeholder target, Consumer<String> progress)
+      List<Address> known, Path directory, Placeholder target, Consumer<String> progress)
       throws IOException {
+    List<Address> members = known.stream().filter(member -> !isWitness(member)).toList();
     IOException last = new IOException("no other node is known");
     boolean allHoldBack = !members.isEmpty();
     for (Address member : members) {
@@ -208,6 +209,16 @@ public final class Introduction {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
+    }
+  }
+
+  /** A member that does not answer may have a database. */
+  private boolean isWitness(Address member) {
+    try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
+      return MembershipCalls.DESCRIBE
+          .call(client::call, DescribeRequest.getDefaultInstance(), KNOWN)
+          .handle((reply, silent) -> reply != null && reply.getIdentity().getWitness())
+          .join();
     }
   }
 }

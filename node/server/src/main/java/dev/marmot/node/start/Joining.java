@@ -3,6 +3,7 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.NodeIdentity;
 import java.util.List;
@@ -27,6 +28,15 @@ final class Joining {
                   .formatted(cluster.getClusterName(), config.cluster())
               + " of a member of that cluster, or leave the option out");
     }
+    if (needsNewerFormat(config, reply)) {
+      return Optional.of(
+          cannot
+              + "--witness and --non-voting need cluster format %d; upgrade and start all members, then check with `marmot status`"
+                  .formatted(WireFeature.MEMBER_ROLES.format()));
+    }
+    if (config.witness()) {
+      return Optional.empty(); // the rest is about databases
+    }
     List<String> excluded = config.replication().excluded().globs();
     if (!excluded.equals(cluster.getExcludedList())) {
       return Optional.of(
@@ -42,5 +52,11 @@ final class Joining {
               + "its members were started with another replicate-schema; give all nodes the same");
     }
     return Optional.empty();
+  }
+
+  /** Whether the node asks for a role that some member may not know. */
+  static boolean needsNewerFormat(NodeConfig config, DescribeReply reply) {
+    return (config.witness() || config.availability().membership().nonVoting())
+        && reply.getClusterFormat() < WireFeature.MEMBER_ROLES.format();
   }
 }

@@ -1,8 +1,6 @@
 package dev.marmot.node.start;
 
-import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
 import dev.marmot.node.identity.StartCheck;
@@ -14,18 +12,15 @@ import dev.marmot.node.replication.order.StartNumber;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.KnownLife;
-import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -44,6 +39,7 @@ public final class Startup {
   private final NodeDirectory directory;
 
   private final Consumer<String> progress;
+  private final Enrollment enrollment;
 
   /**
    * @param progress told what the start is doing
@@ -52,6 +48,7 @@ public final class Startup {
     this.config = config;
     this.directory = directory;
     this.progress = progress;
+    this.enrollment = new Enrollment(config, directory, progress);
   }
 
   /**
@@ -79,15 +76,15 @@ public final class Startup {
   }
 
   private Prepared prepare(StartFile file) throws IOException {
-    Optional<NodeIdentity> stored = directory.identity();
-    Optional<DescribeReply> cluster = cluster(stored);
-    NodeIdentity given = wanted(stored, cluster);
-    NodeIdentity wanted = Identities.withFormats(given, stored.orElse(given));
-    List<Member> members = members(cluster, Identities.recovered(wanted));
+    Enrollment.Enrolled found = enrollment.find();
+    Optional<NodeIdentity> stored = found.stored();
+    Optional<DescribeReply> cluster = found.cluster();
+    NodeIdentity wanted = found.wanted();
+    List<Member> members = found.members();
     boolean newcomer = stored.isEmpty() && cluster.isPresent();
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
     if (fileLost) {
-      file.download(newcomer, others(members));
+      file.download(newcomer, enrollment.others(members));
     }
     if (newcomer) {
       // Of a former life under this id only the cluster knows.
@@ -129,88 +126,6 @@ public final class Startup {
       store.close();
       throw e;
     }
-  }
-
-  /** Who this node is to be: by the cluster's word, by its directory, or by its options. */
-  private NodeIdentity wanted(Optional<NodeIdentity> stored, Optional<DescribeReply> cluster)
-      throws IOException {
-    if (cluster.isPresent()) {
-      return member(cluster.get().getIdentity());
-    }
-    if (stored.isPresent() && config.raft().join().isPresent()) {
-      return member(stored.get());
-    }
-    boolean movable =
-        config.security().trust().asksForProof()
-            && RatisNode.name(directory.raftLogs()).isPresent();
-    return stored.isPresent() && movable
-        ? Identities.ofMovable(config, stored.get())
-        : Identities.of(config, stored);
-  }
-
-  /** What a member of that cluster is; its own options count where they may differ. */
-  private NodeIdentity member(NodeIdentity cluster) {
-    return cluster.toBuilder()
-        .setNodeId(config.self().value())
-        .clearExcluded()
-        .addAllExcluded(config.replication().excluded().globs())
-        .setSchema(config.replication().schema().replicates())
-        .clearEncoding()
-        .build();
-  }
-
-  /** The cluster that this node is to join; a node that has been in it needs nobody's word. */
-  private Optional<DescribeReply> cluster(Optional<NodeIdentity> stored) throws IOException {
-    if (config.raft().join().isEmpty()) {
-      return Optional.empty();
-    }
-    Address member = config.raft().join().get();
-    try {
-      progress.accept("asking " + member + " about the cluster");
-      boolean newcomer = stored.isEmpty() && !config.raft().replace();
-      DescribeReply reply =
-          new Introduction(config)
-              .describe(member, config.self().value(), newcomer ? config.self().value() : 0);
-      if (reply.getKnown().getEpoch() == ReplicaState.REMOVED) {
-        throw new RemovedException(config.self());
-      }
-      Optional<String> refusal = Joining.refusal(config, member, reply);
-      if (refusal.isPresent()) {
-        throw new IllegalStateException(refusal.get());
-      }
-      return Optional.of(reply);
-    } catch (IOException e) {
-      if (stored.isEmpty()) {
-        throw e;
-      }
-      log.atWarn()
-          .addKeyValue("reason", e.getMessage())
-          .log("continuing without an answer from the cluster");
-      return Optional.empty();
-    }
-  }
-
-  private List<Member> members(Optional<DescribeReply> cluster, boolean recovered) {
-    List<Member> members = new ArrayList<>();
-    if (cluster.isEmpty() && !recovered) {
-      members.addAll(config.raft().members());
-      return members;
-    }
-    for (MemberAddress member : cluster.map(DescribeReply::getMembersList).orElse(List.of())) {
-      if (member.getNodeId() != config.self().value()) {
-        members.add(Identities.member(member));
-      }
-    }
-    members.addAll(
-        config.raft().members().stream().filter(m -> m.id().equals(config.self())).toList());
-    return members;
-  }
-
-  private List<Address> others(List<Member> members) {
-    return members.stream()
-        .filter(member -> !member.id().equals(config.self()))
-        .map(member -> new Address(member.host(), member.port()))
-        .toList();
   }
 
   /**
@@ -317,7 +232,8 @@ public final class Startup {
     KnownLives lives =
         new KnownLives(self, name.get(), store.state().file(), lastStart, check(store, epochs));
     progress.accept("checking this node's identity with the other nodes");
-    for (KnownLife known : new Introduction(config).known(others(members), cluster, self)) {
+    for (KnownLife known :
+        new Introduction(config).known(enrollment.others(members), cluster, self)) {
       refuse(lives.refusal(known));
     }
   }

@@ -63,7 +63,7 @@ final class Round implements AutoCloseable {
     this.task = task;
     this.readings = readings;
     this.self = self.value();
-    this.members = raft.members();
+    this.members = raft.servers();
     this.calls = new VerifyCalls(raft, id);
   }
 

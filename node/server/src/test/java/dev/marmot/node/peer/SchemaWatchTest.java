@@ -39,7 +39,7 @@ class SchemaWatchTest {
             new Class<?>[] {RaftNode.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
-                  case "members" -> List.of(new Member(ONE, "h", 1), new Member(TWO, "h", 2));
+                  case "servers" -> List.of(new Member(ONE, "h", 1), new Member(TWO, "h", 2));
                   case "to" -> callee(other);
                   default -> throw new UnsupportedOperationException(method.getName());
                 });

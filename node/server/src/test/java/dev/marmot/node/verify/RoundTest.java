@@ -37,7 +37,7 @@ class RoundTest {
         Proxy.newProxyInstance(
             RaftNode.class.getClassLoader(),
             new Class<?>[] {RaftNode.class},
-            (proxy, method, arguments) -> method.getName().equals("members") ? members : SILENT);
+            (proxy, method, arguments) -> method.getName().equals("servers") ? members : SILENT);
   }
 
   @Test

@@ -30,6 +30,12 @@ public final class RaftNames {
   private static final Pattern PEER = Pattern.compile("n(\\d+)(-.*)?");
   private static final Pattern ADDRESS = Pattern.compile("\\[?(.*?)]?:(\\d+)");
 
+  /**
+   * Marks a witness among the members of a log, so that the mark is replicated and replaced with
+   * them. It stands in the client address, which our transport does not use.
+   */
+  private static final String WITNESS = "witness";
+
   private final String cluster;
 
   // Made when they are asked for: all of them would take a thirtieth of a start.
@@ -110,5 +116,15 @@ public final class RaftNames {
     return parts.matches()
         ? Optional.of(new Member(node, parts.group(1), Integer.parseInt(parts.group(2))))
         : Optional.empty();
+  }
+
+  /** The same member, marked as one without a database. */
+  public static RaftPeer witness(RaftPeer peer) {
+    return RaftPeer.newBuilder(peer).setClientAddress(WITNESS).build();
+  }
+
+  /** Whether a member has that mark. */
+  public static boolean isWitness(RaftPeer peer) {
+    return WITNESS.equals(peer.getClientAddress());
   }
 }

@@ -104,6 +104,9 @@ public final class NodeControl implements ControlPlane {
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
             .on(ControlGrpc.getRemoveMethod(), remove::remove)
             .on(
+                ControlGrpc.getSetVotingMethod(),
+                new VotingHandler(node.config().self(), node.raft(), node.peers())::set)
+            .on(
                 ControlGrpc.getJoinMethod(),
                 request -> CompletableFuture.failedFuture(Starting.notWaiting(request)))
             .on(ControlGrpc.getVerifyMethod(), verifier::verify)

@@ -1,5 +1,6 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.origin.Origin.Progress;
@@ -208,9 +209,13 @@ public final class NodeHealth implements AutoCloseable {
 
   /** The members that do not answer, with the reason. */
   private List<String> unreachable() {
+    return unreachable(raft, node.peers());
+  }
+
+  static List<String> unreachable(RaftNode raft, PeerWatch peers) {
     List<String> names = new ArrayList<>();
     for (Member member : raft.members()) {
-      node.peers()
+      peers
           .peer(member.id())
           .filter(peer -> !peer.reachable() && !peer.reason().isEmpty())
           .ifPresent(

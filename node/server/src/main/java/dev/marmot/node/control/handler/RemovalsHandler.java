@@ -61,7 +61,7 @@ record RemovalsHandler(NodeParts node) {
             .filter(found -> found.position() == request.getPosition())
             .orElseThrow(() -> notStoppedAt(request.getPosition(), waiting));
     return all(
-        node.raft().members().stream()
+        node.raft().servers().stream()
             .map(Member::id)
             .map(id -> of(id, RemovalCalls.accept(node.raft(), id, shown, TIMEOUT)))
             .toList());

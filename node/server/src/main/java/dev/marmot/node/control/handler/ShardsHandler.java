@@ -101,6 +101,10 @@ final class ShardsHandler {
     int to = request.getTo();
     String what = "cannot move leaders to node %s: ".formatted(Integer.toUnsignedString(to));
     NodeId target = members.member(to, what);
+    if (raft.witnesses().contains(target) || raft.nonVoters().contains(target)) {
+      throw ClusterFaults.invalid(
+          what + "it is a witness or does not vote; choose a voting member with a database");
+    }
     if (shards.isEmpty()) {
       throw ClusterFaults.invalid(what + "no shard is named; name at least one");
     }

@@ -1,21 +1,17 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.start.Version;
 import dev.marmot.proto.v1.ConfigReply;
 import dev.marmot.proto.v1.ConfigRequest;
-import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.TableStatus;
 import dev.marmot.raft.LogStatus;
-import dev.marmot.raft.Member;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.ReplicaState;
@@ -80,18 +76,21 @@ record StatusHandler(
                     .setOption(option)
                     .setExpiresMillis(end.toEpochMilli()));
     for (LogStatus status : node.raft().status()) {
-      reply.addLogs(log(status));
+      reply.addLogs(log(status, node.applied(status)));
     }
-    for (Member member : node.raft().members()) {
-      reply.addMembers(member(member, state));
-    }
+    reply.addAllMembers(
+        MemberStatuses.of(
+            config.self(), node.raft(), node.peers(), state.position(), summaries.summary()));
     return reply.build();
   }
 
   ConfigReply config(ConfigRequest request) {
+    return options(node.config());
+  }
+
+  static ConfigReply options(NodeConfig config) {
     return ConfigReply.newBuilder()
-        .addAllOptions(
-            node.config().options().entrySet().stream().map(String::valueOf).sorted().toList())
+        .addAllOptions(config.options().entrySet().stream().map(String::valueOf).sorted().toList())
         .build();
   }
 
@@ -126,8 +125,7 @@ record StatusHandler(
         .toList();
   }
 
-  private RaftLogStatus log(LogStatus status) {
-    long applied = node.applied(status);
+  static RaftLogStatus log(LogStatus status, long applied) {
     return RaftLogStatus.newBuilder()
         .setLog(status.log().number())
         .setName(status.log().toString())
@@ -137,32 +135,5 @@ record StatusHandler(
         .setApplied(applied)
         .setLag(Math.max(0, status.committed() - applied))
         .build();
-  }
-
-  private MemberStatus member(Member member, ReplicaState state) {
-    MemberStatus.Builder status =
-        MemberStatus.newBuilder().setNode(member.id().value()).setAddress(member.address());
-    if (member.id().equals(node.config().self())) {
-      return status
-          .setReachable(true)
-          .setPosition(state.position())
-          .setSummary(summaries.summary())
-          .setVersion(Version.current())
-          .setSupportedFormat(ClusterFormat.SUPPORTED)
-          .build();
-    }
-    Optional<Peer> peer = node.peers().peer(member.id());
-    status
-        .setReachable(peer.map(Peer::reachable).orElse(false))
-        .setPosition(peer.map(Peer::position).orElse(-1L))
-        .setReason(peer.map(Peer::reason).orElse(""))
-        .setClockAheadMillis(peer.map(Peer::clockAheadMillis).orElse(0L));
-    peer.filter(known -> !known.reachable())
-        .ifPresent(known -> status.setSilentMillis(known.silentMillis()));
-    peer.flatMap(Peer::summary).ifPresent(status::setSummary);
-    status
-        .setVersion(status.getSummary().getVersion())
-        .setSupportedFormat(peer.map(Peer::supportedFormat).orElse(0));
-    return status.build();
   }
 }

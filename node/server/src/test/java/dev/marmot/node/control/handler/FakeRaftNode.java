@@ -154,7 +154,12 @@ final class FakeRaftNode implements RaftNode {
   }
 
   @Override
-  public void start() {}
+  public void start(Set<NodeId> witnesses) {}
+
+  @Override
+  public CompletionStage<Void> setVoting(NodeId node, boolean voting) {
+    return answer((voting ? "promote " : "demote ") + node);
+  }
 
   @Override
   public CompletionStage<Void> add(Member member, boolean voting) {

@@ -1,0 +1,70 @@
+package dev.marmot.node.config;
+
+import dev.marmot.node.units.Sizes;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What kind of member this node is. Immutable.
+ *
+ * @param witness it votes, and has no database and no application
+ * @param witnessMaxBytes size of the raft logs up to which a witness keeps entries for an absent
+ *     server
+ * @param nonVoting it joins without a vote
+ */
+public record MembershipConfig(boolean witness, long witnessMaxBytes, boolean nonVoting) {
+  private static final long DEFAULT_WITNESS_BYTES = 1L << 30;
+
+  /** Options that need a database or an application. */
+  private static final List<String> FOR_SERVERS =
+      List.of("db-path", "adopt", "seed-from", "restore-from", "exec", "proxy", "save-snapshot");
+
+  static void describe(List<NodeOptions.Option> spec) {
+    NodeOptions.flag(spec, "witness", "Vote without a database. Requires --raft-path.");
+    NodeOptions.value(
+        spec,
+        "witness-max-size",
+        "SIZE",
+        "Raft log that a witness keeps for an absent server; default 1GiB.");
+    NodeOptions.flag(spec, "non-voting", "With --join, become a read replica that does not vote.");
+  }
+
+  static MembershipConfig read(ConfigValues values) {
+    MembershipConfig config =
+        new MembershipConfig(
+            values.flag("witness", false),
+            values.read("witness-max-size", Sizes::parse).orElse(DEFAULT_WITNESS_BYTES),
+            values.flag("non-voting", false));
+    if (config.witness()) {
+      checkWitness(values);
+    }
+    if (config.nonVoting() && config.witness()) {
+      values.fault("non-voting", "must not be given with witness: a witness always votes", "true");
+    } else if (config.nonVoting()
+        && values.given("join").isEmpty()
+        && values.given("follow").isEmpty()) {
+      values.fault(
+          "non-voting", "is for a node that joins; for a member, use `marmot voting off`", "true");
+    }
+    return config;
+  }
+
+  private static void checkWitness(ConfigValues values) {
+    for (String option : FOR_SERVERS) {
+      values
+          .given(option)
+          .filter(given -> !given.equals("false"))
+          .ifPresent(
+              given ->
+                  values.fault(
+                      option, "must not be given with witness, which has no database", given));
+    }
+    if (values.given("raft-path").isEmpty()) {
+      values.fault("raft-path", "is required for a witness: the directory for its raft logs", "");
+    }
+    if (Stream.of("bootstrap", "join", "follow")
+        .allMatch(option -> values.given(option).isEmpty())) {
+      values.fault("witness", "needs servers: give bootstrap or join, too", "true");
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package dev.marmot.node.control.handler;
+
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.peer.PeerWatch;
+import dev.marmot.node.peer.PeerWatch.Peer;
+import dev.marmot.node.start.Version;
+import dev.marmot.proto.v1.MemberStatus;
+import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The members as a status shows them. Pure functions. */
+final class MemberStatuses {
+  private MemberStatuses() {}
+
+  /** All members; position and summary are this node's own. */
+  static List<MemberStatus> of(
+      NodeId self, RaftNode raft, PeerWatch peers, long position, NodeSummary summary) {
+    Set<NodeId> witnesses = raft.witnesses();
+    Set<NodeId> nonVoters = raft.nonVoters();
+    List<MemberStatus> members = new ArrayList<>();
+    for (Member member : raft.members()) {
+      MemberStatus.Builder status =
+          member.id().equals(self)
+              ? MemberStatus.newBuilder()
+                  .setReachable(true)
+                  .setPosition(position)
+                  .setSummary(summary)
+                  .setVersion(Version.current())
+                  .setSupportedFormat(ClusterFormat.SUPPORTED)
+              : other(peers.peer(member.id()));
+      members.add(
+          status
+              .setNode(member.id().value())
+              .setAddress(member.address())
+              .setWitness(witnesses.contains(member.id()))
+              .setNonVoting(nonVoters.contains(member.id()))
+              .build());
+    }
+    return members;
+  }
+
+  private static MemberStatus.Builder other(Optional<Peer> peer) {
+    MemberStatus.Builder status =
+        MemberStatus.newBuilder()
+            .setReachable(peer.map(Peer::reachable).orElse(false))
+            .setPosition(peer.map(Peer::position).orElse(-1L))
+            .setReason(peer.map(Peer::reason).orElse(""))
+            .setClockAheadMillis(peer.map(Peer::clockAheadMillis).orElse(0L));
+    peer.filter(known -> !known.reachable())
+        .ifPresent(known -> status.setSilentMillis(known.silentMillis()));
+    peer.flatMap(Peer::summary).ifPresent(status::setSummary);
+    return status
+        .setVersion(status.getSummary().getVersion())
+        .setSupportedFormat(peer.map(Peer::supportedFormat).orElse(0));
+  }
+}
