@@ -50,10 +50,14 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
                       help="applications that change their schema, on SQLite files")
     made.add_argument("--single-writer", action="store_const", const="true",
                       help="one application migrates, 20 times a schedule; a plain SQLite file is the oracle")
+    made.add_argument("--primary", action="store_const", const="true",
+                      help="terms, fencing and rollback on SQLite files; each must hold one server's history")
     chosen = made.parse_args()
     tests = ("LongMigrations", "MigrationsTest") if chosen.migrations else ("LongSimulation", "SimulationTest")
     if chosen.single_writer:
         tests = ("LongMigrations", "SingleWriterTest")
+    if chosen.primary:
+        tests = ("LongMigrations", "PrimaryTermsTest")
     _run("simulate", "node/engine", tests, chosen)
 
 

@@ -128,15 +128,18 @@
 
   // --- the first thing to see --------------------------------------------------------------------
 
+  const allWrite = (status) => !status.primary || status.primary.writers !== "primary";
+
   function verdict(status, live) {
     if (!live) return ["bad", "This node is unreachable", "Reconnecting. The data shown is out of date."];
     const down = status.members.filter((member) => !member.reachable);
+    const all = allWrite(status);
     if (down.length) {
       const who = down.map((member) => name(member.node)).join(", ");
       const since = Math.max(...down.map((member) => member.silentMillis));
       return ["bad", `${who} ${down.length === 1 ? "is" : "are"} down${since ? ` (${duration(since)})` : ""}`,
-        status.ready ? "The other nodes are replicating. Writes on a node that is down replicate when it returns."
-                     : status.reasons[0] || "Replication is paused. Applications can still write."];
+        status.ready ? "The other nodes are replicating." + (all ? " Writes on a node that is down replicate when it returns." : "")
+                     : status.reasons[0] || "Replication is paused." + (all ? " Applications can still write." : "")];
     }
     if (!status.ready) return ["bad", `${name(status.node)} is not replicating`, status.reasons[0] || "The node is starting."];
     const problem = status.members.find((member) => member.summary && member.summary.problem);
@@ -161,6 +164,7 @@
     const told = (member.reachable && member.summary) || {};
     const known = (field, show) => (told[field] === undefined ? "–" : show(told[field]));
     const mood = !member.reachable ? "bad" : told.problem || told.state !== "REPLICATING" ? "warn" : "good";
+    const role = !allWrite(status) && (status.primary.primary === member.node ? "primary" : "standby");
     const rate = (field) => {
       const value = history.newest(member.node, field);
       return value === null ? "–" : count(value);
@@ -178,6 +182,7 @@
     ];
     return h("article", { class: "card node", id: "node-" + member.node },
       h("h2", {}, h("span", { class: "dot " + mood, "aria-hidden": true }), name(member.node), " ",
+        role && [h("span", { class: "tag role" }, role), " "],
         h("span", { class: "tag" }, member.reachable ? (told.state || "STARTING").toLowerCase().replaceAll("_", " ")
           : `down${member.silentMillis ? " for " + duration(member.silentMillis) : ""}`)),
       h("p", { class: "address" }, member.address + (member.witness ? ", witness" : member.nonVoting ? ", non-voting" : "")),
@@ -285,6 +290,7 @@
     DELETED: "A concurrent delete won.", DISPLACED: "Another row took this row's UNIQUE value.",
     EQUAL: "Both nodes wrote the same values.", DROPPED: "The table or column was dropped concurrently.", SCHEMA: "A concurrent schema change won.",
     RENUMBERED: "Both rows were kept. This one got a new key.", PENDING: "The row conflicted with a pending local write.",
+    ROLLED_BACK: "Its node was not the primary any more, and had not sent it.",
   };
 
   function Conflict({ entry, open }) {

@@ -359,12 +359,9 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public void reserveKeys(Runnable writing) {
-    if (sides().write().keys().areDue()) {
-      writing.run();
-      if (!sides().write().keys().areDeferred()) {
-        try (ApplyTransaction transaction = begin()) {
-          transaction.commit();
-        }
+    if (sides().keysAreDue(writing)) {
+      try (ApplyTransaction transaction = begin()) {
+        transaction.commit();
       }
     }
   }
@@ -376,11 +373,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public OptionalLong heldSchema() {
-    try {
-      return sides().write().heldSchema();
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the schema's version", e);
-    }
+    return sides().heldSchema();
   }
 
   /** Bounds the file's size as seen by the applier, as a full disk would. For tests. */

@@ -15,6 +15,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CaptureSide;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalTrim;
 import dev.marmot.sqlite.ddl.apply.SchemaApplier;
@@ -41,6 +42,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -232,6 +234,25 @@ record StoreSides(
         schema.isPresent()
             ? schema.get().apply().writeOwnTables(what, set)
             : Waiting.immediately(connection, what, set);
+  }
+
+  /**
+   * @param writing runs first if they are, and may take its time
+   */
+  boolean keysAreDue(Runnable writing) {
+    if (!write.keys().areDue()) {
+      return false;
+    }
+    writing.run();
+    return !write.keys().areDeferred();
+  }
+
+  OptionalLong heldSchema() {
+    try {
+      return write.heldSchema();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the schema's version", e);
+    }
   }
 
   /**

@@ -150,7 +150,7 @@ final class ConflictsCommand extends PaneCommand {
           RowText.node(entry.getLosingOrigin()),
           RowText.node(entry.getWinningOrigin()),
           entry.getPosition(),
-          RowText.of(entry.getLosingList()));
+          entry.getTombstone() ? "(a delete)" : RowText.of(entry.getLosingList()));
     }
     StringBuilder text = new StringBuilder();
     table.appendTo(text);

@@ -66,6 +66,7 @@ class ReadOnlyCommandsTest {
           "removals",
           "schema",
           "shards",
+          "primary",
           "feed list",
           "feed status",
           "watch --from snapshot --count 1",
@@ -84,7 +85,7 @@ class ReadOnlyCommandsTest {
           ("run,retry,removals accept,removals retry,schema apply,move,drain,rebalance,join,remove,"
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
-                  + "cleanup,demo,bench,warm-up")
+                  + "primary move,primary keep-unsent,writers,cleanup,demo,bench,warm-up")
               .split(",", -1));
 
   private final StringWriter output = new StringWriter();

@@ -15,8 +15,6 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;
@@ -218,6 +216,7 @@ final class Replication implements AutoCloseable {
       rollingBack = due;
       parts.waiters().changed();
       watchers.term().run();
+      parts.doubt().wakeRecovery();
     }
   }
 
@@ -293,33 +292,6 @@ final class Replication implements AutoCloseable {
     origin.propose(fence);
   }
 
-  /**
-   * Completes when everything that is committed in the file now is ordered and applied here.
-   *
-   * @param receipt from {@link Fencing#receipt}; the flush fails once it does not hold
-   */
-  CompletionStage<Long> flush(BooleanSupplier receipt) {
-    return origin
-        .newestSeq()
-        .thenCompose(
-            seq ->
-                parts
-                    .waiters()
-                    .when(state -> seq == 0 || covers(state, seq) || !receipt.getAsBoolean()))
-        .thenApply(
-            state -> {
-              if (!receipt.getAsBoolean()) {
-                throw new RolledBackException(parts.self());
-              }
-              return state.position();
-            });
-  }
-
-  private boolean covers(ReplicaState state, long seq) {
-    LastApplied last = state.lastOf(parts.self());
-    return last.file() == state.file() && last.maxSeq() >= seq;
-  }
-
   CompletionStage<HeldRetry.Retried> retryHeld() {
     CompletionStage<HeldRetry.Retried> done = applier.requestRetry();
     applierLoop.wake();
@@ -354,9 +326,8 @@ final class Replication implements AutoCloseable {
     return decidedAhead.schema();
   }
 
-  /** The longest that applying ever held the write lock, in milliseconds. */
-  long longestApplyMillis() {
-    return pace.longestMillis();
+  ApplyCounts counts() {
+    return new ApplyCounts(applier.changeSets(), pace.longestMillis(), origin.splits());
   }
 
   @Override

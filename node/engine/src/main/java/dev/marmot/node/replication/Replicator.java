@@ -157,12 +157,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * @param leadsOrderLog whether this node is the one that looks after the others' epochs now
    */
   public void start(OrderedLogs logs, BooleanSupplier leadsOrderLog) {
-    Runnable term =
-        () -> {
-          onTerm.run();
-          onBehind.run();
-        };
-    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, term);
+    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, onTerm);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
     running = replication;
     replication.start();
@@ -247,17 +242,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * empty when the logs suffice.
    */
   public OptionalLong snapshotNeeded() {
-    long own = look(replication -> Floors.needed(replication.logs()), -1L);
-    OptionalLong rollback = fencing().map(Fencing::snapshotNeeded).orElse(OptionalLong.empty());
-    long needed = Math.max(Math.max(own, parts.skips().needed()), rollback.orElse(-1));
-    long position = state().position();
-    if (parts.doubt().any()) {
-      long migration = mismatch().map(ChecksumMismatchException::position).orElse(position);
-      return OptionalLong.of(Math.max(needed, Math.max(position, migration)));
-    }
-    return needed > position || rollback.isPresent()
-        ? OptionalLong.of(needed)
-        : OptionalLong.empty();
+    return SnapshotNeed.of(parts, Optional.ofNullable(running), state().position());
   }
 
   /** The last migration that gave another result here than at its author. */
@@ -326,7 +311,10 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
 
   /** The same, but fails if commits were rolled back since the receipt was taken. */
   public CompletionStage<Long> flush(BooleanSupplier receipt) {
-    return ask("flush", replication -> replication.flush(receipt));
+    return ask(
+        "flush",
+        replication ->
+            new Flushes(parts.self(), replication.origin(), parts.waiters()).flush(receipt));
   }
 
   /** See {@link Fencing#receipt}. */
@@ -339,7 +327,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     return look(replication -> Optional.of(replication.applier().fencing()), Optional.empty());
   }
 
-  /** Sets who is woken when a term begins, or a rollback begins or ends. Call before the start. */
+  /** Sets who is woken when a term or a rollback begins or ends. Call before the start. */
   public void onTerm(Runnable wake) {
     onTerm = wake;
   }
@@ -376,11 +364,6 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     return parts.chunks().unreadable().warning();
   }
 
-  /** How many entries of the raft logs that is, since the start. */
-  public long refusedEntries() {
-    return parts.chunks().unreadable().count();
-  }
-
   /** Whether a part has hung for minutes; it is noticed between two such questions. */
   public boolean wedged() {
     return look(Replication::wedged, false);
@@ -401,24 +384,13 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     return newestEntry <= state().position();
   }
 
-  /** Change sets applied by this process. */
-  public long appliedChangeSets() {
-    return look(replication -> replication.applier().changeSets(), 0L);
-  }
-
   /** Rows applied by this process. */
   public long appliedRows() {
     return look(replication -> replication.applier().rows(), 0L);
   }
 
-  /** The longest that applying ever held the write lock, in milliseconds. */
-  public long longestApplyMillis() {
-    return look(Replication::longestApplyMillis, 0L);
-  }
-
-  /** How often what the application committed was too large for one change set. */
-  public long splits() {
-    return look(replication -> replication.origin().splits(), 0L);
+  public ApplyCounts counts() {
+    return look(Replication::counts, new ApplyCounts(0, 0, 0));
   }
 
   @Override

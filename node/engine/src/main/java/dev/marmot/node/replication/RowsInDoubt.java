@@ -62,6 +62,11 @@ final class RowsInDoubt {
     }
   }
 
+  /** A snapshot may have become necessary for another reason. */
+  void wakeRecovery() {
+    wakeRecovery.run();
+  }
+
   /** The last such migration since the start; it stays known after the snapshot. */
   synchronized Optional<ChecksumMismatchException> mismatch() {
     return Optional.ofNullable(mismatch);

@@ -78,8 +78,8 @@ class FairnessTest {
         Outcome patient = flood.during(writer("patient", BUSY_SECONDS, 3));
         Outcome hasty = flood.during(writer("hasty", 0.01, 1));
 
-        double hold = replicator.longestApplyMillis() / 1000.0;
-        long applied = replicator.appliedChangeSets();
+        double hold = replicator.counts().longestMillis() / 1000.0;
+        long applied = replicator.counts().changeSets();
         String figures =
             "longest hold %.3f s, %d change sets applied; with a busy timeout of 5 s %s, of 10 ms %s"
                 .formatted(hold, applied, patient, hasty);
@@ -111,7 +111,7 @@ class FairnessTest {
 
     Outcome during(Process writer) throws Exception {
       do {
-        while (other.sent() - replicator.appliedChangeSets() < 100) {
+        while (other.sent() - replicator.counts().changeSets() < 100) {
           other.send(logs, changes.get(other.sent() % changes.size()));
         }
       } while (!writer.waitFor(5, TimeUnit.MILLISECONDS));

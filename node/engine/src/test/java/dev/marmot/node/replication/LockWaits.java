@@ -78,7 +78,7 @@ final class LockWaits {
               .start();
       long begin = System.nanoTime();
       changes.forEach(rows -> other.send(logs, rows));
-      while (replicator.appliedChangeSets() < parts) {
+      while (replicator.counts().changeSets() < parts) {
         Thread.sleep(20); // nobody tells when a change set is applied
       }
       double seconds = (System.nanoTime() - begin) / 1e9;
@@ -91,7 +91,7 @@ final class LockWaits {
           name,
           waits,
           parts * PART_ROWS / seconds,
-          replicator.longestApplyMillis());
+          replicator.counts().longestMillis());
     }
   }
 }

@@ -13,9 +13,11 @@ import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The simulation can find bugs: it notices when a rule of the protocol is left out.
@@ -37,8 +39,13 @@ final class MutationTest {
           .collect(Collectors.toMap(words -> words[0], words -> Long.valueOf(words[1])));
   private static final Map<String, Long> FOUND = new TreeMap<>();
 
+  /** Those of terms are left out in {@code PrimaryTermsTest}. */
+  static Stream<Rule> rules() {
+    return Stream.of(Rule.values()).filter(rule -> !Rule.ofTerms().contains(rule));
+  }
+
   @ParameterizedTest
-  @EnumSource(Rule.class)
+  @MethodSource("rules")
   void rule_leftOut_isFound(Rule rule) {
     find(rule.name(), setup -> setup.without(Set.of(rule)));
   }

@@ -13,7 +13,7 @@ import java.util.Set;
  */
 final class Interrupted {
   private static final Set<String> WRITING =
-      Set.of("prepare", "begin", "commit", "capture", "sync");
+      Set.of("prepare", "begin", "commit", "capture", "sync", "discardUnsent");
 
   /** An error, so that the code under test does not handle it. */
   static final class Killed extends Error {

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -16,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The long run of scripts/simulate --migrations and --single-writer; not part of the ordinary
- * build.
+ * The long run of scripts/simulate --migrations, --single-writer and --primary; not part of the
+ * ordinary build.
  */
 final class LongMigrations {
   @TempDir Path directory;
@@ -36,6 +37,8 @@ final class LongMigrations {
       try {
         if (Boolean.getBoolean("single_writer")) {
           new SingleWriterTrial(seed, events).run(place);
+        } else if (Boolean.getBoolean("primary")) {
+          new PrimaryTrial(seed, events, Set.of()).run(place);
         } else {
           new MigrationsTrial(seed).run(place);
         }

@@ -2,12 +2,14 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.raft.LogId;
@@ -34,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +66,7 @@ final class MigratingNode implements AutoCloseable {
 
   private boolean standsStill;
   private boolean powerLosses = true;
+  private ProtocolRules rules = ProtocolRules.ALL;
   private @Nullable Life life;
 
   /** What a process has in memory. */
@@ -99,6 +103,19 @@ final class MigratingNode implements AutoCloseable {
     return this;
   }
 
+  MigratingNode without(Set<Rule> leftOut) {
+    rules = new ProtocolRules(rules.windowKeys(), rules.pieceBytes(), rules.chunkBytes(), leftOut);
+    return this;
+  }
+
+  Applier applier() {
+    return life().applier();
+  }
+
+  void propose(ByteString entry) {
+    var unused = life().copy().propose(LogId.ORDER, entry);
+  }
+
   boolean isUp() {
     return life != null;
   }
@@ -120,12 +137,10 @@ final class MigratingNode implements AutoCloseable {
     ReplicaStore store = interrupted.around(real);
     SharedLogs.Copy copy = logs.new Copy();
     ChunkIndex chunks = new ChunkIndex(store::state, ProtocolRules.ALL);
-    Applier applier =
-        new Applier(id, copy, store, chunks, MAX_ROWS, ProtocolRules.ALL, new Holding());
+    Applier applier = new Applier(id, copy, store, chunks, MAX_ROWS, rules, new Holding());
     DecidedAhead decided =
         new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
-    Origin origin =
-        new Origin(id, copy, store, decided, chunks, epochs, OPTIONS, ProtocolRules.ALL, () -> {});
+    Origin origin = new Origin(id, copy, store, decided, chunks, epochs, OPTIONS, rules, () -> {});
     life = new Life(copy, real, interrupted, chunks, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();
@@ -163,7 +178,13 @@ final class MigratingNode implements AutoCloseable {
 
   /** Sends what is new; whether there is more to do. */
   void send(long now) {
-    guarded(() -> life().origin().step(now));
+    guarded(
+        () -> {
+          life().origin().step(now);
+          if (life().origin().withholds()) {
+            life().applier().fencing().suspect();
+          }
+        });
   }
 
   /** Looks for a schema change once, without waiting for the end of a migration. */
@@ -204,6 +225,7 @@ final class MigratingNode implements AutoCloseable {
     Life now = life();
     return now.origin().progress().inFlight() == 0
         && hasSentAll()
+        && !now.applier().fencing().isDue()
         && now.applier().state().position() == now.store().state().position();
   }
 

@@ -15,8 +15,10 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * An application that writes rows and migrates at random. All keys that it gives are its own.
@@ -38,6 +40,7 @@ final class RandomApplication implements AutoCloseable {
   private Connection connection;
   private int keys;
   private int values;
+  private Supplier<List<String>> prefix = List::of;
 
   /** What is left of a migration in several transactions. */
   private final Queue<String> begun = new ArrayDeque<>();
@@ -102,13 +105,18 @@ final class RandomApplication implements AutoCloseable {
     }
   }
 
+  /** Each transaction begins with these statements. */
+  void prefix(Supplier<List<String>> statements) {
+    prefix = statements;
+  }
+
   /** Runs statements in one transaction; all or none. */
   void run(List<String> transaction) throws SQLException {
     trace.accept("n" + node + ": " + String.join("; ", transaction));
     Set<Long> before = visible();
     execute("BEGIN IMMEDIATE");
     try {
-      for (String sql : transaction) {
+      for (String sql : Stream.concat(prefix.get().stream(), transaction.stream()).toList()) {
         execute(sql);
       }
       execute("COMMIT");

@@ -121,6 +121,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
             .setLosingOrigin(conflict.losingOrigin())
             .setWinningOrigin(conflict.winningOrigin())
             .setPosition(conflict.position())
+            .setTombstone(conflict.losing().tombstone())
             .setReason(conflict.reason().name());
     conflict.now().ifPresent(row -> entry.addAllNewKey(text.key(row)));
     return entry.build();

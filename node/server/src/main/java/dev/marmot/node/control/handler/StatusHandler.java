@@ -57,14 +57,14 @@ record StatusHandler(
                 .map(e -> e.getMessage() + "; the table is taken from that node")
                 .stream()
                 .toList())
-        .setAppliedChangeSets(replicator.appliedChangeSets())
+        .setAppliedChangeSets(replicator.counts().changeSets())
         .setAppliedRows(replicator.appliedRows())
         .setCatchingUp(health.catchingUp())
-        .setLongestApplyMillis(replicator.longestApplyMillis())
+        .setLongestApplyMillis(replicator.counts().longestMillis())
         .setPeerSecurity(config.security().words())
         .setClusterFormat(node.peers().clusterFormat())
-        .setRefusedEntries(replicator.refusedEntries())
-        .setSplits(replicator.splits())
+        .setRefusedEntries(replicator.chunks().unreadable().count())
+        .setSplits(replicator.counts().splits())
         .setPrimary(new PrimaryHandler(node).status())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(health.uptimeNanos()));
     config

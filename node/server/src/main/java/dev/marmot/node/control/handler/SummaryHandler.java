@@ -61,7 +61,7 @@ final class SummaryHandler {
             .setAppliedRows(node.replicator().appliedRows())
             .setDelayMedianMillis(meters.recentDelay(0.5))
             .setDelay99Millis(meters.recentDelay(0.99))
-            .setLongestApplyMillis(node.replicator().longestApplyMillis())
+            .setLongestApplyMillis(node.replicator().counts().longestMillis())
             .setRaftBytes(raftBytes(now))
             .setDatabaseBytes(database.toFile().length() + wal.toFile().length());
     List<String> reasons = health.reasons();

@@ -1,0 +1,207 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Node 1 was the primary and has unsent commits when node 2 takes over. */
+final class DeposedPrimaryTest {
+  private static final String ROWS = "SELECT id || ':' || name FROM users ORDER BY id";
+
+  private final Random random = new Random(1);
+  private final SharedLogs logs = new SharedLogs();
+  private final List<MigratingNode> nodes = new ArrayList<>();
+  private long now;
+
+  @TempDir Path directory;
+
+  @AfterEach
+  void close() throws SQLException {
+    for (MigratingNode node : nodes) {
+      node.close();
+    }
+  }
+
+  private void start(boolean standbyWrites, Set<Rule> leftOut) throws SQLException {
+    InstantSource clock = new MigrationsTrial.QuickClock();
+    SchemaPace pace =
+        new SchemaPace(
+            Duration.ofMillis(25), Duration.ofHours(1), MigratingNode.MANY_ROWS, Set.of());
+    for (int id = 1; id <= 2; id++) {
+      Path file = directory.resolve("n" + id + ".db");
+      RandomApplication application = new RandomApplication(id, file, random, false, line -> {});
+      application.run(
+          List.of(
+              "CREATE TABLE users(id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE)",
+              "INSERT INTO users(name) VALUES('ann')"));
+      nodes.add(
+          new MigratingNode(id, file, logs, clock, pace, application)
+              .withoutPowerLosses()
+              .without(leftOut));
+      node(id).start();
+    }
+    work(1, 2);
+    elect(1, standbyWrites);
+    work(1, 2);
+  }
+
+  private MigratingNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  private void elect(int id, boolean standbyWrites) {
+    node(id).propose(EntryBuilder.term(node(id).applier().state().writers(), id, standbyWrites));
+    work(id);
+  }
+
+  private void work(int... ids) {
+    for (int round = 0; round < 4; round++) {
+      now += 1_000;
+      for (int id : ids) {
+        node(id).send(now);
+        logs.commitAll(random);
+        node(id).catchUp();
+      }
+    }
+  }
+
+  private void write(int id, String... sql) throws SQLException {
+    node(id).application.run(List.of(sql));
+  }
+
+  private List<String> rows(int id) throws SQLException {
+    return node(id).application.query(ROWS);
+  }
+
+  /** Both nodes give key 2 to a user, and node 1 returns. */
+  private void failOver(boolean standbyWrites) throws SQLException {
+    write(1, "INSERT INTO users(name) VALUES('unsent')", "INSERT INTO users(name) VALUES('too')");
+    elect(2, standbyWrites);
+    write(2, "INSERT INTO users(name) VALUES('bob')");
+    work(2);
+    work(1, 2);
+  }
+
+  @Test
+  void whereStandbysWrite_unsentCommitsAreRolledBack_andLaterOnesReplicate() throws SQLException {
+    start(true, Set.of());
+    failOver(true);
+    assertThat(node(1).install(node(2))).isTrue();
+    write(1, "INSERT INTO users VALUES(10, 'session')");
+    work(1, 2);
+
+    assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann", "2:bob", "10:session");
+    assertThat(node(1).conflicts())
+        .hasSize(2)
+        .allMatch(entry -> entry.conflict().reason() == Conflict.Reason.ROLLED_BACK);
+  }
+
+  @Test
+  void withoutItsRule_theUnsentUserOverwritesTheNewOne() throws SQLException {
+    start(true, Set.of(Rule.FENCED_NODE_STOPS));
+    failOver(true);
+
+    assertThat(rows(2)).contains("2:unsent");
+  }
+
+  @Test
+  void keysAfterARollback_haveNoGap_andADeletedKeyIsNotUsedAgain() throws SQLException {
+    start(false, Set.of());
+    failOver(false);
+    assertThat(node(1).install(node(2))).isTrue();
+    work(1, 2);
+    elect(1, false);
+    write(
+        1,
+        "INSERT INTO users(name) VALUES('cy')",
+        "INSERT INTO users(name) VALUES('gone')",
+        "DELETE FROM users WHERE name = 'gone'");
+    work(1, 2);
+    elect(2, false);
+    write(2, "INSERT INTO users(name) VALUES('di')");
+
+    assertThat(rows(2)).containsExactly("1:ann", "2:bob", "3:cy", "5:di");
+  }
+
+  @Test
+  void keptByTheOperator_unsentRowsStay_exceptWhereTheSuccessorWrote() throws SQLException {
+    start(false, Set.of());
+    failOver(false);
+
+    node(1).applier().fencing().waive(node(1).store(), node(2).applier().state().position());
+    work(1);
+    elect(1, false);
+    work(1, 2);
+
+    assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann", "2:bob", "3:too");
+  }
+
+  @Test
+  void oversizedRow_isKeptInACopyOfTheFile_alsoAfterARestartOfTheClosedFile() throws Exception {
+    start(false, Set.of());
+    write(1, "INSERT INTO users(name) VALUES(hex(zeroblob(5000000)))");
+    work(1, 2);
+    elect(2, false);
+    node(1).store().refuseWrites(Optional.of("it's a standby"));
+    node(1).kill();
+    node(1).start();
+    work(1, 2);
+    assertThat(node(1).install(node(2))).isTrue();
+    work(1, 2);
+
+    assertThat(rows(1)).containsExactly("1:ann");
+    assertThat(node(1).store().heldBackRows()).isZero();
+    try (SqlFile copy =
+        new SqlFile(
+            node(1).applier().fencing().last().orElseThrow().commits().copy().orElseThrow())) {
+      assertThat(copy.query("SELECT max(length(name)) FROM users")).containsExactly("10000000");
+    }
+  }
+
+  @Test
+  void onAStandby_everyStatementFails_andSearchIndexesAndTablesAreRolledBack() throws SQLException {
+    start(false, Set.of());
+    try (SqlFile primary = new SqlFile(directory.resolve("n1.db"))) {
+      primary.run("CREATE VIRTUAL TABLE notes USING fts5(text)");
+      primary.run("INSERT INTO notes VALUES('first')");
+    }
+    work(1, 2);
+    node(2).store().refuseWrites(Optional.of("ask node 1"));
+    try (SqlFile standby = new SqlFile(directory.resolve("n2.db"))) {
+      for (String sql :
+          List.of(
+              "INSERT OR IGNORE INTO users VALUES(7, 'x')",
+              "REPLACE INTO users VALUES(7, 'ann')",
+              "UPDATE OR FAIL users SET name = 'x'",
+              "DELETE FROM users")) {
+        assertThatThrownBy(() -> standby.run(sql)).hasMessageContaining("ask node 1");
+      }
+      standby.run("INSERT INTO notes VALUES('second')");
+      standby.run("DROP TABLE users");
+      work(1, 2);
+      assertThat(node(2).install(node(1))).isTrue();
+      work(1, 2);
+
+      assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann");
+      assertThat(standby.query("SELECT text FROM notes('first OR second')"))
+          .containsExactly("first");
+      assertThat(node(2).isQuiet()).isTrue();
+    }
+  }
+}
