@@ -33,7 +33,7 @@ By default it installs these migration tools and runs them while the nodes' appl
 With --history it installs these projects and runs their whole migration history on seeded data:
   {', '.join(project.name for project in PROJECTS)}
 
-See docs/internals/testing.md. Needs the built jar. Exit code 0: every node has what the plain file has.""")
+See scripts/harness/migrating/README.md. Needs the built jar. Exit code 0: every node has what the plain file has.""")
     made.add_argument("names", nargs="*", metavar="NAME", help="the tools, projects or cases to run (all)")
     mode = made.add_mutually_exclusive_group()
     mode.add_argument("--history", action="store_true", help="no tools: run the migrations of projects on node 1")

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The table of cases in docs/internals/cases.md names tests that exist. */
+/** The table of cases in sqlite-cdc/CASES.md names tests that exist. */
 final class CasesTableTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern NAMED =
@@ -38,7 +38,7 @@ final class CasesTableTest {
   }
 
   private static String table() throws IOException {
-    return Files.readString(ROOT.resolve("docs/internals/cases.md"));
+    return Files.readString(ROOT.resolve("sqlite-cdc/CASES.md"));
   }
 
   private static Map<String, String> testSources() throws IOException {
