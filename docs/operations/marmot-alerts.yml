@@ -42,6 +42,12 @@ groups:
         annotations:
           summary: "{{ $value }} writes lost against others within an hour"
           description: "`marmot conflicts` shows them. Two applications write the same rows."
+      - alert: MarmotRolledBack
+        expr: marmot_rolled_back_rows_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has rolled back {{ $value }} unsent rows since its start"
+          description: "`marmot conflicts --reason ROLLED_BACK` shows them."
       - alert: MarmotConflictArchiveFull
         expr: marmot_conflict_archive_size_bytes > 0.75 * marmot_conflict_archive_limit_bytes
         labels: {severity: warning}
