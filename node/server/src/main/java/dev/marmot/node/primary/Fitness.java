@@ -114,8 +114,12 @@ final class Fitness {
         : Optional.of("it does not vote");
   }
 
+  private boolean awaitsPrimary() {
+    return replicator.fencing().filter(Fencing::awaitsPrimary).isPresent();
+  }
+
   private Optional<String> delay() {
-    if (!hasCaughtUp()) {
+    if (!hasCaughtUp() && !awaitsPrimary()) {
       return Optional.of(STARTING);
     } else if (Lease.now() < pausedUntil) {
       return Optional.of("it has just stepped down");
@@ -127,7 +131,8 @@ final class Fitness {
     return Candidate.newBuilder()
         .setObstacle(ineligibility(voters).or(this::fault).or(this::delay).orElse(""))
         .setPreferred(candidacy == Candidacy.PREFERRED)
-        .setLagging(replicator.newestPosition() - replicator.state().position() > LAG);
+        .setLagging(
+            !awaitsPrimary() && replicator.newestPosition() - replicator.state().position() > LAG);
   }
 
   /** This node does not stand for election meanwhile. */

@@ -76,7 +76,7 @@ public final class Applier {
     this.rules = rules;
     this.planner = new Planner(logs, chunks, rules);
     this.observer = observer;
-    this.fencing = new Fencing(self, store, rules);
+    this.fencing = new Fencing(self, store, planner.continuations(), rules);
     this.heldRetry = new HeldRetry(store, observer::writing);
     this.echoes = new Echoes(self, store, maxRows, rules);
     this.migrations =

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.apply.Plan.Action;
+import dev.marmot.node.replication.order.Continuations;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTarget;
@@ -28,6 +29,7 @@ public final class Fencing {
 
   private final int self;
   private final ApplyTarget store;
+  private final Continuations continuations;
   private final ProtocolRules rules;
 
   /** Raised before commits are removed. */
@@ -51,7 +53,8 @@ public final class Fencing {
     }
   }
 
-  Fencing(int self, ApplyTarget store, ProtocolRules rules) {
+  Fencing(int self, ApplyTarget store, Continuations continuations, ProtocolRules rules) {
+    this.continuations = continuations;
     this.self = self;
     this.store = store;
     this.rules = rules;
@@ -74,6 +77,13 @@ public final class Fencing {
     long begun = generation.get();
     boolean sound = !isDue();
     return () -> (sound && generation.get() == begun) || !rules.keep(Rule.ROLLBACK_FAILS_RECEIPTS);
+  }
+
+  /**
+   * Whether this node has applied all that it can until the primary sends more, or a term begins.
+   */
+  public boolean awaitsPrimary() {
+    return continuations.isWaiting();
   }
 
   /** Rows rolled back by this process. */
@@ -167,6 +177,7 @@ public final class Fencing {
   }
 
   void installed() {
+    continuations.forget();
     due = false;
     waivedThrough = NEVER;
   }

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.Continuations;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
 import dev.marmot.node.replication.order.EpochNumber;
@@ -52,6 +53,7 @@ public final class Planner {
   private final OrderedLogs logs;
   private final ChunkIndex chunks;
   private final ProtocolRules rules;
+  private final Continuations continuations;
 
   /** Of the rows that were decoded for the plan that is being made. */
   private long decodedBytes;
@@ -63,6 +65,11 @@ public final class Planner {
     this.logs = logs;
     this.chunks = chunks;
     this.rules = rules;
+    this.continuations = new Continuations(logs);
+  }
+
+  Continuations continuations() {
+    return continuations;
   }
 
   /**
@@ -193,7 +200,16 @@ public final class Planner {
       if (verdict == Verdict.NOBODY) {
         chunks.unreadable().met(LogId.ORDER, index);
       }
-      if (verdict != Verdict.ACCEPTED) {
+      Continuations.Fate fate =
+          verdict == Verdict.ACCEPTED
+                  && record.getContinued()
+                  && rules.keep(Rule.PARTS_AWAIT_THE_LAST)
+              ? continuations.of(id, index, order)
+              : Continuations.Fate.WHOLE;
+      if (fate == Continuations.Fate.UNDECIDED) {
+        return Optional.empty();
+      }
+      if (verdict != Verdict.ACCEPTED || fate == Continuations.Fate.CUT_OFF) {
         continue;
       }
       Optional<Load> load = outlining ? outline(id, record) : load(index, id, record);
@@ -201,25 +217,28 @@ public final class Planner {
         return Optional.empty();
       }
       order.accept(id, record.getMaxSeq(), record.getFile());
-      ChangeSet changes =
-          new ChangeSet(
-              id,
-              record.getMaxSeq(),
-              new LogRow(record.getNewestSeq(), record.getMark()),
-              record.getFile(),
-              record.getBase(),
-              withPresentHashes(id, load.get().rows()),
-              load.get().schema(),
-              record.getCapturedMillis(),
-              record.getUnfinished(),
-              record.getResendsYield(),
-              record.getChecksumsList());
+      ChangeSet changes = changeSet(id, record, load.get());
       actions.add(
           record.hasFence()
               ? new Action.Fire(changes, record.getFence())
               : new Action.Apply(changes));
     }
     return Optional.of(actions);
+  }
+
+  private static ChangeSet changeSet(ChangeSetId id, Record record, Load load) {
+    return new ChangeSet(
+        id,
+        record.getMaxSeq(),
+        new LogRow(record.getNewestSeq(), record.getMark()),
+        record.getFile(),
+        record.getBase(),
+        withPresentHashes(id, load.rows()),
+        load.schema(),
+        record.getCapturedMillis(),
+        record.getUnfinished(),
+        record.getResendsYield(),
+        record.getChecksumsList());
   }
 
   private static List<RowImage> withPresentHashes(ChangeSetId id, List<RowImage> rows) {

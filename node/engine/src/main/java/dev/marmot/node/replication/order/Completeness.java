@@ -45,28 +45,14 @@ public final class Completeness {
         EntryParser.orderLogEntry(index, bytes)
             .map(OrderLogEntry::getItemsList)
             .orElse(List.of())) {
-      if (item.hasTerm()) {
-        var unused = order.beginTerm(item.getTerm());
-      } else if (item.hasEpoch()) {
-        var unused =
-            order.openEpoch(
-                item.getEpoch().getOrigin(),
-                item.getEpoch().getRemoved() ? ReplicaState.REMOVED : item.getEpoch().getEpoch());
-      } else {
-        record(item.getRecord());
-      }
+      order.take(item).ifPresent(id -> check(id, item.getRecord()));
     }
     if (!incomplete) {
       last = index;
     }
   }
 
-  private void record(Record record) {
-    ChangeSetId id = ChangeSetId.of(record.getId());
-    if (order.judge(id) != Verdict.ACCEPTED) {
-      return;
-    }
-    order.accept(id, record.getMaxSeq(), record.getFile());
+  private void check(ChangeSetId id, Record record) {
     boolean whole = IntStream.range(0, record.getChunks()).allMatch(i -> chunks.has(id, i));
     incomplete |= !whole;
     if (incomplete) {

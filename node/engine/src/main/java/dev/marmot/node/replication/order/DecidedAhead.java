@@ -90,7 +90,7 @@ public final class DecidedAhead implements Supplier<ReplicaState> {
     long term = from.term();
     while (index < newest) {
       OrderedLogs.Read read = logs.read(LogId.ORDER, index + 1);
-      if (read instanceof OrderedLogs.Unavailable || beginsTerm(index + 1, read)) {
+      if (read instanceof OrderedLogs.Unavailable || needsApplier(index + 1, read)) {
         break;
       }
       index++;
@@ -112,12 +112,12 @@ public final class DecidedAhead implements Supplier<ReplicaState> {
         decisions.schema);
   }
 
-  /** Only the applier can tell whether this file may pass a term. */
-  private static boolean beginsTerm(long index, OrderedLogs.Read read) {
+  /** Only the applier can tell whether this file may pass a term, and whether a part counts. */
+  private static boolean needsApplier(long index, OrderedLogs.Read read) {
     return read instanceof OrderedLogs.Entry found
         && EntryParser.orderLogEntry(index, found.bytes()).stream()
             .flatMap(entry -> entry.getItemsList().stream())
-            .anyMatch(OrderItem::hasTerm);
+            .anyMatch(item -> item.hasTerm() || item.getRecord().getContinued());
   }
 
   /** Which change sets are accepted, and which epochs are open. */

@@ -45,7 +45,7 @@ public final class EntryBuilder {
 
   /** The lowest format that has the item's fields: a node that does not know it stops there. */
   private static int format(OrderItem item) {
-    if (item.hasTerm()) {
+    if (item.hasTerm() || item.getRecord().getContinued()) {
       return WireFeature.PRIMARY.format();
     }
     if (item.getRecord().getUnfinished()) {

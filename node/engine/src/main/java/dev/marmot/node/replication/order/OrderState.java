@@ -1,7 +1,9 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.NewTerm;
+import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
@@ -26,6 +28,36 @@ public final class OrderState {
     minEpoch = new HashMap<>(committed.minEpoch());
     this.rules = rules;
     writers = committed.writers();
+  }
+
+  private OrderState(OrderState other) {
+    last = new HashMap<>(other.last);
+    minEpoch = new HashMap<>(other.minEpoch);
+    rules = other.rules;
+    writers = other.writers;
+  }
+
+  OrderState copy() {
+    return new OrderState(this);
+  }
+
+  /** Decides an item, whatever its chunks; returns its change set if that is accepted. */
+  Optional<ChangeSetId> take(OrderItem item) {
+    if (item.hasTerm()) {
+      var unused = beginTerm(item.getTerm());
+    } else if (item.hasEpoch()) {
+      Epoch epoch = item.getEpoch();
+      var unused =
+          openEpoch(
+              epoch.getOrigin(), epoch.getRemoved() ? ReplicaState.REMOVED : epoch.getEpoch());
+    } else {
+      ChangeSetId id = ChangeSetId.of(item.getRecord().getId());
+      if (judge(id) == Verdict.ACCEPTED) {
+        accept(id, item.getRecord().getMaxSeq(), item.getRecord().getFile());
+        return Optional.of(id);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Acceptance: a function of the order log alone. */
@@ -58,7 +90,7 @@ public final class OrderState {
   /**
    * Begins a term, unless another one came first.
    *
-   * @return the new lowest live epoch of each node that it fences; empty if it has no effect
+   * @return the new lowest live epoch of each node whose epoch it ends; empty if it has no effect
    */
   public Optional<Map<Integer, Long>> beginTerm(NewTerm item) {
     if (item.getNumber() != writers.number() + 1 && rules.keep(Rule.TERMS_FOLLOW)) {
@@ -72,12 +104,15 @@ public final class OrderState {
         (node, epoch) -> {
           boolean deposed =
               node == writers.primary() && next.hasPrimary() && node != next.primary();
-          if (epoch != ReplicaState.REMOVED
-              && (deposed || (writers.mayWrite(node) && !next.mayWrite(node)))) {
+          boolean fences = deposed || (writers.mayWrite(node) && !next.mayWrite(node));
+          if (fences) {
             fenced.put(node, next.number());
-            if (rules.keep(Rule.TERM_ENDS_EPOCHS)) {
-              ended.put(node, EpochNumber.ending(epoch));
-            }
+          }
+          // A primary that stays may have left parts of a transaction undecided.
+          if ((fences || node == writers.primary())
+              && epoch != ReplicaState.REMOVED
+              && rules.keep(Rule.TERM_ENDS_EPOCHS)) {
+            ended.put(node, EpochNumber.ending(epoch));
           }
         });
     minEpoch.putAll(ended);

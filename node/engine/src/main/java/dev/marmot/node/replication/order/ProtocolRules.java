@@ -158,6 +158,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     STANDBY_STOPS,
     /** A snapshot from behind such a term removes the unsent commits, too. */
     INSTALL_ROLLS_BACK,
+    /** No part of a single writer's transaction counts before the last one is in the order log. */
+    PARTS_AWAIT_THE_LAST,
     /** No commit is confirmed that a rollback may have removed. */
     ROLLBACK_FAILS_RECEIPTS;
 

@@ -42,6 +42,11 @@ public final class Cutter {
    * @param outlines is told of it
    */
   public InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines) {
+    return cut(id, captured, outlines, false);
+  }
+
+  /** The same; with {@code continued} it counts only together with the change sets that follow. */
+  InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines, boolean continued) {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
@@ -75,6 +80,7 @@ public final class Cutter {
             .setSchemaChunks(schemaChunks)
             .setCapturedMillis(captured.atMillis())
             .setUnfinished(captured.unfinished())
+            .setContinued(continued)
             .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
             .addAllChecksums(captured.checksums());
     if (inline) {

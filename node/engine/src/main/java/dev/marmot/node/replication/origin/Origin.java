@@ -71,6 +71,7 @@ public final class Origin {
   private RecordSender recordSender;
   private boolean splitting;
   private boolean withholds;
+  private boolean continuing;
   private long gatherUntil = Long.MIN_VALUE;
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
@@ -116,6 +117,7 @@ public final class Origin {
     epoch = opened;
     number = 0;
     capturedSeq = 0;
+    continuing = false;
     newest = LogRow.NONE;
     land(f -> true);
     sentSchema.clear();
@@ -165,7 +167,11 @@ public final class Origin {
   /** Drops what the order log has decided; what was ordered without effect is proposed again. */
   private void decide(ReplicaState state) {
     LastApplied last = state.lastOf(self);
-    land(f -> OrderState.covers(last, f.id()));
+    // A part is applied only after the last one, and must make room for that.
+    land(
+        f ->
+            OrderState.covers(last, f.id())
+                || (f.record().getContinued() && f.recordAttempt().isCommitted()));
     for (InFlight f : flight) {
       long at = f.recordAttempt().committedAt();
       if (at >= 0 && at <= state.position()) {
@@ -204,7 +210,7 @@ public final class Origin {
     boolean sameFile = last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
     boolean after = sameFile && rules.keep(Rule.CAPTURE_AFTER_MAX_SEQ);
     long from = Math.max(capturedSeq, after ? last.maxSeq() : 0);
-    Fence fence = fences.poll();
+    Fence fence = continuing ? null : fences.poll(); // it would count as the last part
     if (fence != null) {
       LogRow known = newest.seq() == 0 && sameFile ? last.newest() : newest;
       flight.add(cutter.fence(nextId(), fence, from, known, state));
@@ -218,7 +224,7 @@ public final class Origin {
     long newestSeq = store.newestSeq();
     large.look(newestSeq, now);
     long waiting = newestSeq - from;
-    if (waiting <= 0 || (!flight.isEmpty() && waiting < options.gatherRows())) {
+    if (waiting <= 0 || (!flight.isEmpty() && !continuing && waiting < options.gatherRows())) {
       return false;
     }
     Optional<CapturedChanges> captured = store.capture(from, large.limits(from));
@@ -236,7 +242,10 @@ public final class Origin {
     CapturedChanges changes =
         standby ? captured.get().with(List.of()) : withoutSent(captured.get());
     boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
-    flight.add(cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines));
+    boolean part = !changes.complete() && state.writers().hasOneWriter() && !standby;
+    flight.add(
+        cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part));
+    continuing = part;
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = captured.get().maxSeq();
     newest = captured.get().newest();

@@ -19,6 +19,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Node 1 was the primary and has unsent commits when node 2 takes over. */
 final class DeposedPrimaryTest {
@@ -118,6 +120,60 @@ final class DeposedPrimaryTest {
     failOver(true);
 
     assertThat(rows(2)).contains("2:unsent");
+  }
+
+  /** Node 1 sends some of the ten parts of a transaction, and node 2 applies what it can. */
+  private void sendHalfOfALargeTransaction() throws SQLException {
+    write(
+        1,
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000) INSERT INTO users(name) SELECT i FROM n");
+    for (int i = 0; i < 4; i++) {
+      node(1).send(now += 1_000);
+      logs.commitAll(random);
+      node(1).catchUp();
+    }
+    work(2);
+  }
+
+  @Test
+  void largeTransaction_isNotCutByAFailover() throws SQLException {
+    start(false, Set.of());
+    sendHalfOfALargeTransaction();
+    assertThat(node(2).applier().fencing().awaitsPrimary()).isTrue();
+    elect(2, false);
+    work(1, 2);
+    assertThat(node(1).install(node(2))).isTrue();
+
+    assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann");
+    assertThat(node(1).conflicts()).hasSize(1_000);
+  }
+
+  @Test
+  void withoutItsRule_aFailoverLeavesAPart() throws SQLException {
+    start(false, Set.of(Rule.PARTS_AWAIT_THE_LAST));
+    sendHalfOfALargeTransaction();
+    elect(2, false);
+
+    assertThat(rows(2)).hasSizeBetween(2, 1_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largeTransaction_isSentAgain_afterARestartOrASwitch(boolean restart) throws SQLException {
+    start(false, Set.of());
+    sendHalfOfALargeTransaction();
+    if (restart) {
+      node(1).kill();
+      node(1).start();
+    } else {
+      node(1).propose(EntryBuilder.term(node(1).applier().state().writers(), 0, false));
+    }
+    for (int i = 0; i < 6; i++) {
+      work(1, 2);
+    }
+
+    assertThat(rows(2)).isEqualTo(rows(1)).hasSize(1_001);
+    assertThat(node(2).conflicts()).isEmpty();
   }
 
   @Test

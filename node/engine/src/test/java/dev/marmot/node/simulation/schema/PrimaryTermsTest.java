@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * campaign is {@code scripts/simulate --primary}.
  */
 final class PrimaryTermsTest {
-  private static final int SCHEDULES = 3;
+
   private static final int SEARCHED = 60;
 
   /** The seed that is tried first for each rule. */
@@ -48,7 +48,7 @@ final class PrimaryTermsTest {
     Long one = Long.getLong("seed");
     Map<String, Integer> events = new TreeMap<>();
     for (long seed :
-        one == null ? LongStream.rangeClosed(1, SCHEDULES).toArray() : new long[] {one}) {
+        one == null ? new long[] {1, 2, PrimaryTrial.WITH_LARGE_TRANSACTIONS} : new long[] {one}) {
       new PrimaryTrial(seed, events, Set.of()).run(Files.createTempDirectory(directory, "seed"));
     }
     if (one == null) {
@@ -57,9 +57,10 @@ final class PrimaryTermsTest {
     }
   }
 
-  /** The one that matters only where standbys write is left out in {@link DeposedPrimaryTest}. */
+  /** Two that need more than these schedules have are left out in {@link DeposedPrimaryTest}. */
   static Stream<Rule> rules() {
-    return Rule.ofTerms().stream().filter(rule -> rule != Rule.FENCED_NODE_STOPS);
+    return Rule.ofTerms().stream()
+        .filter(rule -> rule != Rule.FENCED_NODE_STOPS && rule != Rule.PARTS_AWAIT_THE_LAST);
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.apply.Applier;
+import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.Conflict;
@@ -36,9 +37,13 @@ import java.util.function.BooleanSupplier;
  * confirmed token, under keys without gaps. What a rollback removes is in the conflict log.
  */
 final class PrimaryTrial {
+  /** From this seed on, some transactions travel in parts. */
+  static final long WITH_LARGE_TRANSACTIONS = 100;
+
   private static final int STEPS = 250;
 
   private final Random random;
+  private final boolean large;
   private final Set<Rule> leftOut;
   private final Map<String, Integer> events;
   private final SharedLogs logs = new SharedLogs();
@@ -57,6 +62,7 @@ final class PrimaryTrial {
   PrimaryTrial(long seed, Map<String, Integer> events, Set<Rule> leftOut) {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.events = events;
+    this.large = seed >= WITH_LARGE_TRANSACTIONS;
     this.leftOut = leftOut;
   }
 
@@ -70,6 +76,7 @@ final class PrimaryTrial {
         step();
       }
       calm();
+      assertThat(isBetweenParts(nodes.get(0))).as("a transaction is cut").isFalse();
       List<String> history = history(nodes.get(0));
       assertThat(history).as("history with all confirmed commits").containsAll(confirmed);
       assertThat(nodes.get(0).application.query("SELECT ifnull(max(id), 0) FROM history"))
@@ -98,7 +105,10 @@ final class PrimaryTrial {
       Path file = place.resolve("n" + id + ".db");
       RandomApplication application = new RandomApplication(id, file, random, true, trace::add);
       application.create();
-      application.run(List.of("CREATE TABLE history(id INTEGER PRIMARY KEY AUTOINCREMENT, token)"));
+      application.run(
+          List.of(
+              "CREATE TABLE history(id INTEGER PRIMARY KEY AUTOINCREMENT, token)",
+              "CREATE TABLE bulk(id INTEGER PRIMARY KEY, token)"));
       application.prefix(() -> List.of("INSERT INTO history(token) VALUES('t" + tokens + "')"));
       nodes.add(new MigratingNode(id, file, logs, clock, pace, application).without(leftOut));
     }
@@ -199,6 +209,9 @@ final class PrimaryTrial {
   }
 
   private void transact(MigratingNode node) throws SQLException {
+    if (isBetweenParts(node)) {
+      return;
+    }
     check(node);
     tokens++;
     BooleanSupplier receipt = node.isUp() ? node.applier().fencing().receipt() : () -> false;
@@ -207,6 +220,13 @@ final class PrimaryTrial {
     }
     if (node.application.isMigrating() || random.nextInt(6) == 0) {
       node.application.migrate();
+    } else if (large && random.nextInt(6) == 0) {
+      note(node, "writes a large transaction");
+      node.application.run(
+          List.of(
+              "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 250) REPLACE INTO bulk SELECT i, "
+                  + tokens
+                  + " FROM n"));
     } else {
       node.application.write();
     }
@@ -236,9 +256,23 @@ final class PrimaryTrial {
     }
   }
 
+  private boolean isBetweenParts(MigratingNode node) throws SQLException {
+    Set<ChangeSetId> continued = large ? logs.continued() : Set.of();
+    return node
+        .application
+        .query("SELECT origin || ' ' || epoch || ' ' || number FROM __marmot_last")
+        .stream()
+        .map(row -> row.split(" ", -1))
+        .anyMatch(
+            id ->
+                continued.contains(
+                    new ChangeSetId(
+                        Integer.parseInt(id[0]), Long.parseLong(id[1]), Long.parseLong(id[2]))));
+  }
+
   private void check(MigratingNode node) throws SQLException {
     List<String> content = node.application.content();
-    assertThat(produced.contains(content))
+    assertThat(produced.contains(content) || isBetweenParts(node))
         .as("one application produced what node %d has: %s", node.id, content)
         .isTrue();
     if (node.isUp()) {

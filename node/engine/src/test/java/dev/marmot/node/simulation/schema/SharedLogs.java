@@ -3,16 +3,22 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.node.replication.order.EntryParser;
+import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.raft.OrderedLogs.Listener;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /**
  * The logs of a cluster, each in one order, with copies that lag behind. What Raft itself can do is
@@ -53,6 +59,17 @@ final class SharedLogs {
     while (more) {
       more = commitOne(random);
     }
+  }
+
+  /** The change sets that are not the last part of their transactions. */
+  Set<ChangeSetId> continued() {
+    return logs.get(0).stream()
+        .flatMap(entry -> EntryParser.orderLogEntry(0, entry).stream())
+        .flatMap(entry -> entry.getItemsList().stream())
+        .map(OrderItem::getRecord)
+        .filter(record -> record.getContinued())
+        .map(record -> ChangeSetId.of(record.getId()))
+        .collect(Collectors.toSet());
   }
 
   /** What a process of a node sees of them, from their beginning. */
