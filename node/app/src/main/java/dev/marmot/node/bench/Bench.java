@@ -3,6 +3,7 @@ package dev.marmot.node.bench;
 import dev.marmot.node.local.AtEnd;
 import dev.marmot.node.local.LocalCluster;
 import dev.marmot.node.local.LocalFolder;
+import dev.marmot.node.local.ProxiedCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -24,39 +25,88 @@ public final class Bench {
 
   public BenchReport run() throws IOException, InterruptedException {
     LocalFolder folder = LocalFolder.create(options.directory(), "bench.db");
-    LocalCluster cluster = new LocalCluster(folder, progress, options.tls());
-    AtEnd end = new AtEnd(() -> end(cluster, folder));
+    LocalFolder second =
+        new LocalFolder(folder.directory().resolve("primary"), folder.file(), false);
+    Rig writers = new Rig(new LocalCluster(folder, progress, options.tls()), folder, options);
+    Rig primary = new Rig(new LocalCluster(second, progress, options.tls()), second, options);
+    ProxiedCluster proxied = new ProxiedCluster(primary.cluster());
+    AtEnd end = new AtEnd(() -> end(writers.cluster(), proxied, folder));
     try {
-      return BenchReport.of(options, measure(new Rig(cluster, folder, options)));
+      Optional<Steal> before = Steal.now();
+      List<Measurement> found = new ArrayList<>(withWriters(writers));
+      writers.cluster().close();
+      found.addAll(withPrimary(primary, proxied));
+      if (before.isPresent()) {
+        found.add(stolen(before.get()));
+      }
+      return BenchReport.of(options, found);
     } finally {
       end.close();
     }
   }
 
-  private List<Measurement> measure(Rig rig) throws IOException, InterruptedException {
-    for (int node = 1; node <= options.nodes(); node++) {
+  private List<Scenario> chosen(boolean needsPrimary) {
+    return options.scenarios().stream()
+        .filter(one -> one.needsPrimary() == needsPrimary)
+        .sorted()
+        .toList();
+  }
+
+  private void create(Rig rig, int nodes) throws IOException {
+    for (int node = 1; node <= nodes; node++) {
       rig.create(rig.folder().createNode(node));
     }
-    Optional<Steal> before = Steal.now();
-    progress.println("starting " + options.nodes() + " nodes in " + rig.folder().directory());
+    progress.println("starting " + nodes + " nodes in " + rig.folder().directory());
+  }
+
+  private void announce(Scenario scenario) {
+    int done =
+        (int) options.scenarios().stream().filter(one -> one.compareTo(scenario) < 0).count();
+    progress.printf(
+        "[%s%s] measuring: %s%n",
+        "#".repeat(done), ".".repeat(options.scenarios().size() - done), scenario);
+  }
+
+  private List<Measurement> withWriters(Rig rig) throws IOException, InterruptedException {
+    if (chosen(false).isEmpty()) {
+      return List.of();
+    }
+    create(rig, options.nodes());
     double started =
         rig.cluster()
-                .start(options.nodes(), options.program(), List.of("--shards=" + options.shards()))
+                .start(
+                    options.nodes(),
+                    options.program(),
+                    node -> List.of("--shards=" + options.shards()))
                 .toNanos()
             / 1e6;
     List<Measurement> found = new ArrayList<>();
-    int done = 0;
-    for (Scenario scenario : Scenario.values()) {
-      if (options.scenarios().contains(scenario)) {
-        progress.printf(
-            "[%s%s] measuring: %s%n",
-            "#".repeat(done), ".".repeat(options.scenarios().size() - done), scenario);
-        done++;
-        found.addAll(measure(rig, scenario, started));
-      }
+    for (Scenario scenario : chosen(false)) {
+      announce(scenario);
+      found.addAll(measure(rig, scenario, started));
     }
-    if (before.isPresent()) {
-      found.add(stolen(before.get()));
+    return found;
+  }
+
+  private List<Measurement> withPrimary(Rig rig, ProxiedCluster proxied)
+      throws IOException, InterruptedException {
+    if (chosen(true).isEmpty()) {
+      return List.of();
+    }
+    int nodes = Math.max(options.nodes(), Failovers.FEWEST_NODES);
+    create(rig, nodes);
+    proxied.start(
+        nodes,
+        options.program(),
+        List.of("--shards=" + options.shards()),
+        node -> new LoadPages(rig.open(node)));
+    List<Measurement> found = new ArrayList<>();
+    for (Scenario scenario : chosen(true)) {
+      announce(scenario);
+      found.addAll(
+          scenario == Scenario.PROXY
+              ? new ProxyCosts(rig, proxied).measure()
+              : new Failovers(rig, proxied).measure());
     }
     return found;
   }
@@ -90,11 +140,13 @@ public final class Bench {
       case RESTART -> Processes.restart(rig);
       case CATCHUP -> Loads.catchUp(rig);
       case JOIN -> Processes.join(rig);
+      case PROXY, FAILOVER -> throw new IllegalArgumentException(scenario + " needs a primary");
     };
   }
 
-  private void end(LocalCluster cluster, LocalFolder folder) {
+  private void end(LocalCluster cluster, ProxiedCluster proxied, LocalFolder folder) {
     cluster.close();
+    proxied.close();
     try {
       folder.deleteIfTemporary();
     } catch (IOException e) {

@@ -127,7 +127,7 @@ final class Delay {
     return sorted[Math.max(0, (int) Math.ceil(part * sorted.length) - 1)];
   }
 
-  private static long[] delays(Rig rig, int rate, int commits) {
+  static long[] delays(Rig rig, int rate, int commits) {
     long[] committed = new long[commits];
     List<Together.Job<long[]>> jobs = new ArrayList<>();
     try (LoadTable origin = rig.open(1)) {

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.regex.Pattern;
 
 /** What the processes of the nodes take. Stateless. */
@@ -156,6 +157,11 @@ final class Processes {
       }
     }
     return counts;
+  }
+
+  /** Empty where that is not Linux. */
+  static OptionalDouble residentMebibytes(LocalNode node) throws IOException {
+    return status(node).stream().mapToDouble(lines -> number(lines, "VmRSS") / KIB).findAny();
   }
 
   /** What Linux says of a process; empty elsewhere. */

@@ -21,7 +21,16 @@ public enum Scenario {
   /** A node that was away while many rows were written, until it has them. */
   CATCHUP,
   /** A node without a file joins the cluster, until it is ready. */
-  JOIN;
+  JOIN,
+  /** What the HTTP proxy adds to reads and writes, and what a large upload costs. */
+  PROXY,
+  /** The pause of writes when the primary hands over, and when it falls silent. */
+  FAILOVER;
+
+  /** Whether it runs on the second cluster, which has a primary and proxies. */
+  boolean needsPrimary() {
+    return this == PROXY || this == FAILOVER;
+  }
 
   @Override
   public String toString() {

@@ -7,6 +7,8 @@ public enum Unit {
   ROWS_A_SECOND("rows/s", true),
   PERCENT_OF_A_CORE("% of a core", false),
   MEBIBYTES("MiB", false),
+  MEBIBYTES_A_SECOND("MiB/s", true),
+  TIMES("times", false),
   PERCENT("%", true),
   A_SECOND("/s", false),
   THREADS("threads", false);

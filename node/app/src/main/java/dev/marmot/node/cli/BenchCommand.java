@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 @Command(
     description =
         "Benchmarks a temporary cluster on this machine. Each result is shown beside a"
-            + " baseline without Marmot. Takes about three minutes; keep the machine otherwise"
+            + " baseline without Marmot. Takes about five minutes; keep the machine otherwise"
             + " idle.",
     mixinStandardHelpOptions = true)
 final class BenchCommand implements Callable<Integer> {

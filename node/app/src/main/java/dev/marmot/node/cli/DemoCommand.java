@@ -32,6 +32,11 @@ final class DemoCommand implements Callable<Integer> {
   @Option(names = "--tls", description = "Use mutual TLS between nodes.")
   private boolean tls;
 
+  @Option(
+      names = "--failover",
+      description = "Kill a primary under load; check every acknowledged write.")
+  private boolean failover;
+
   DemoCommand(Environment environment) {
     this.environment = environment;
   }
@@ -40,7 +45,8 @@ final class DemoCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     String launcher = environment.variables().getOrDefault("MARMOT_LAUNCHER", "scripts/marmot");
     DemoOptions options =
-        new DemoOptions(Optional.ofNullable(directory), once, tls, ThisProgram.command(), launcher);
+        new DemoOptions(
+            Optional.ofNullable(directory), once, tls, failover, ThisProgram.command(), launcher);
     boolean equal = new Demo(options, environment.out()).run();
     return (equal ? ExitCode.OK : ExitCode.FAILED).number();
   }

@@ -20,6 +20,8 @@ final class HelpExamples {
       marmot run --config /etc/marmot/marmot.yaml
       # Run the demo until Ctrl-C.
       marmot demo
+      # Kill a primary and check that no acknowledged write is lost.
+      marmot demo --failover --once
       # Check a database before you replicate it.
       marmot doctor app.db
       # Preview the effect of a migration.

@@ -3,6 +3,7 @@ package dev.marmot.node.demo;
 import dev.marmot.node.local.AtEnd;
 import dev.marmot.node.local.LocalCluster;
 import dev.marmot.node.local.LocalFolder;
+import dev.marmot.node.local.ProxiedCluster;
 import dev.marmot.sqlite.sample.SampleShop;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -25,25 +26,28 @@ public final class Demo {
   /**
    * Shows it.
    *
-   * @return whether the files were equal at the end
+   * @return whether the files were equal at the end, and held every acknowledged write
    * @throws IllegalStateException when a node did not become ready, with the end of its log
    */
   public boolean run() throws IOException, InterruptedException {
     LocalFolder folder = LocalFolder.create(options.directory(), FILE);
     LocalCluster cluster = new LocalCluster(folder, out, options.tls());
-    try (AtEnd end = new AtEnd(() -> end(cluster, folder))) {
-      return show(folder, cluster, end);
+    ProxiedCluster proxied = new ProxiedCluster(cluster);
+    try (AtEnd end = new AtEnd(() -> end(proxied, folder))) {
+      out.println("Three nodes in " + folder.directory() + ", each with its own copy of a shop:");
+      for (int node = 1; node <= NODES; node++) {
+        SampleShop.create(folder.createNode(node));
+        out.println("  n" + node + "  " + folder.database(node));
+      }
+      return options.failover()
+          ? new FailoverDemo(options, folder, cluster, proxied, out).show(end)
+          : show(folder, cluster, end);
     }
   }
 
   private boolean show(LocalFolder folder, LocalCluster cluster, AtEnd end)
       throws IOException, InterruptedException {
-    out.println("Three nodes in " + folder.directory() + ", each with its own copy of a shop:");
-    for (int node = 1; node <= NODES; node++) {
-      SampleShop.create(folder.createNode(node));
-      out.println("  n" + node + "  " + folder.database(node));
-    }
-    Duration ready = cluster.start(NODES, options.nodeCommand(), List.of());
+    Duration ready = cluster.start(NODES, options.nodeCommand(), node -> List.of());
     out.println("All ready after " + ready.toMillis() + " ms.");
     out.println(
         "Between them: " + cluster.nodes().get(0).client().status().getPeerSecurity() + ".");
@@ -77,7 +81,7 @@ public final class Demo {
     out.println("The logs are in " + folder.log(1) + " and so on. Ctrl-C stops the demo.");
   }
 
-  private void end(LocalCluster cluster, LocalFolder folder) {
+  private void end(ProxiedCluster cluster, LocalFolder folder) {
     cluster.close();
     try {
       folder.deleteIfTemporary();

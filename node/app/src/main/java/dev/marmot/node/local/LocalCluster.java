@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The processes of one cluster. Started by one thread; may be closed by another. */
@@ -42,22 +43,29 @@ public final class LocalCluster implements AutoCloseable {
    * Starts all and waits until all are ready; returns how long that took.
    *
    * @param program how to start a {@code marmot} process, without its arguments
-   * @param options more options of {@code marmot run}
+   * @param options more options of {@code marmot run}, by node id
    */
-  public Duration start(int size, List<String> program, List<String> options) throws IOException {
-    LocalPorts chosen = LocalPorts.choose(size + 1); // one may join
+  public Duration start(int size, List<String> program, IntFunction<List<String>> options)
+      throws IOException {
+    LocalPorts chosen = LocalPorts.choose(2 * size + 1); // one may join, and each has a spare port
     ports = chosen;
-    List<String> all = new ArrayList<>(options);
-    all.add("--bootstrap=" + chosen.bootstrap(size));
     certify(size + 1);
     long begin = System.nanoTime();
     for (int id = 1; id <= size; id++) {
+      List<String> all = new ArrayList<>(options.apply(id));
+      all.add("--bootstrap=" + chosen.bootstrap(size));
       nodes.add(LocalNode.start(folder, id, program, withTls(id, all), chosen));
     }
     for (LocalNode node : nodes) {
       awaitReady(node, begin);
     }
     return Duration.ofNanos(System.nanoTime() - begin);
+  }
+
+  /** A free address for a node's own use, once the start has begun. */
+  Address sparePort(int node) {
+    LocalPorts chosen = Objects.requireNonNull(ports, "start first");
+    return chosen.raft(chosen.raftPorts().size() + 1 - node);
   }
 
   /**
@@ -154,5 +162,6 @@ public final class LocalCluster implements AutoCloseable {
     List<LocalNode> started = new ArrayList<>(nodes);
     started.forEach(node -> node.process().destroy());
     started.forEach(LocalNode::close);
+    nodes.removeAll(started);
   }
 }

@@ -80,6 +80,16 @@ public final class LocalNode implements AutoCloseable {
     process.destroyForcibly().waitFor();
   }
 
+  /** Freezes or thaws the process. Its connections stay open, as after a power cut. */
+  public void freeze(boolean frozen) throws IOException, InterruptedException {
+    String command = "kill -s " + (frozen ? "STOP " : "CONT ") + process.pid();
+    int code = new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor();
+    if (code != 0) {
+      throw new IOException(
+          "cannot signal node n%d: `%s` exited with code %d".formatted(id, command, code));
+    }
+  }
+
   /** Starts it again, with its files. */
   public void startAgain() throws IOException {
     process = launch();
