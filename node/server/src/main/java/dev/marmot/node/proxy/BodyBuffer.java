@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects incoming bytes into parts, and stops the sender while a full part waits. */
 final class BodyBuffer {
-  private static final int PART_BYTES = 128 << 10;
 
   /** Many programs send a head and a small body separately; together they need one round trip. */
   private static final Duration LINGER = Duration.ofMillis(5);
@@ -42,7 +41,7 @@ final class BodyBuffer {
   void add(Buffer bytes) {
     if (!discarding) {
       data = data.concat(UnsafeByteOperations.unsafeWrap(bytes.getBytes()));
-      pause(data.size() >= PART_BYTES);
+      pause(loop.memory().isFull(this, data.size()));
       if (paused || !lingering) {
         wake();
       }
@@ -70,6 +69,7 @@ final class BodyBuffer {
   /** Drops what has arrived and what follows. */
   void discard() {
     discarding = true;
+    loop.memory().release(this);
     data = ByteString.EMPTY;
     pause(false);
   }
@@ -80,14 +80,21 @@ final class BodyBuffer {
       return take();
     }
     lingering = true;
-    long timer = loop.after(LINGER, this::wake);
-    return await()
-        .compose(
-            woken -> {
-              lingering = false;
-              loop.cancel(timer);
-              return take();
-            });
+    Future<Void> woken = await();
+    loop.run(
+        () -> {
+          if (lingering
+              && waiter
+                  != null) { // usually the body has come in the same read, which spares the timer
+            long timer = loop.after(LINGER, this::wake);
+            woken.onComplete(done -> loop.cancel(timer));
+          }
+        });
+    return woken.compose(
+        done -> {
+          lingering = false;
+          return take();
+        });
   }
 
   /** Waits for bytes or the end. */

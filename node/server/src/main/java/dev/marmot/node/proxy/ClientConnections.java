@@ -25,6 +25,7 @@ final class ClientConnections {
 
   /** At the limit, the longest idle connection is closed, which may be the new one. */
   void accept(HttpConnection connection) {
+    BodyMemory.limitReads(connection);
     requests.put(connection, 0);
     idle.put(connection, System.nanoTime());
     connection

@@ -69,14 +69,12 @@ final class HeaderFields {
 
   /** Whether a response is a WebSocket or an event stream, whose end is not worth waiting for. */
   static boolean isEndless(ProxyResponse head) {
-    return head.getStatus() == SWITCHING_PROTOCOLS
-        || head.getHeadersList().stream()
-            .anyMatch(
-                header ->
-                    header.getName().equalsIgnoreCase("Content-Type")
-                        && header
-                            .getValue()
-                            .toLowerCase(Locale.ROOT)
-                            .startsWith("text/event-stream"));
+    for (ProxyHeader header : head.getHeadersList()) {
+      if (header.getName().equalsIgnoreCase("Content-Type")
+          && header.getValue().toLowerCase(Locale.ROOT).startsWith("text/event-stream")) {
+        return true;
+      }
+    }
+    return head.getStatus() == SWITCHING_PROTOCOLS;
   }
 }

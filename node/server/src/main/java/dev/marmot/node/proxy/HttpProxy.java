@@ -69,8 +69,8 @@ public final class HttpProxy implements AutoCloseable {
                     .setPerFrameWebSocketCompressionSupported(false)
                     .setPerMessageWebSocketCompressionSupported(false)
                     .setMaxInitialLineLength(REQUEST_LINE_BYTES)
-                    .setMaxHeaderSize(LocalApplication.HEAD_BYTES)
-                    .setMaxChunkSize(LocalApplication.CHUNK_BYTES)
+                    .setMaxHeaderSize(BodyMemory.HEAD_BYTES)
+                    .setMaxChunkSize(BodyMemory.REQUEST_CHUNK_BYTES)
                     .setIdleTimeout(stalledSeconds(config))
                     .setAcceptBacklog(BACKLOG));
   }

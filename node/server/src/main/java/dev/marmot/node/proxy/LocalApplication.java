@@ -11,6 +11,7 @@ import io.vertx.core.Promise;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -18,11 +19,12 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** This node's application: the connections to it, and which requests it may get. */
 final class LocalApplication {
-  static final int HEAD_BYTES = 64 << 10;
-  static final int CHUNK_BYTES = 64 << 10;
+  private static final Logger log = LoggerFactory.getLogger(LocalApplication.class);
 
   /** How long requests in flight may delay a handover or a shutdown. */
   static final Duration DRAIN = Duration.ofSeconds(5);
@@ -60,16 +62,32 @@ final class LocalApplication {
     this.positions = new PositionWaits(loop, access);
     this.client =
         loop.vertx()
-            .createHttpClient(
+            .httpClientBuilder()
+            .withConnectHandler(LocalApplication::connected)
+            .with(
                 new HttpClientOptions()
                     .setConnectTimeout(CONNECT_MILLIS)
                     .setKeepAliveTimeout(KEEP_ALIVE_SECONDS)
                     .setIdleTimeout(HttpProxy.stalledSeconds(config))
-                    .setMaxHeaderSize(HEAD_BYTES)
-                    .setMaxChunkSize(CHUNK_BYTES),
+                    .setMaxHeaderSize(BodyMemory.HEAD_BYTES)
+                    .setMaxChunkSize(BodyMemory.SMALL_PART_BYTES))
+            .with(
                 new PoolOptions()
                     .setHttp1MaxSize(MOST_CONNECTIONS)
-                    .setCleanerPeriod(EVICTION_MILLIS));
+                    .setCleanerPeriod(EVICTION_MILLIS))
+            .build();
+  }
+
+  /**
+   * An exchange reports the failures of its connection; those of idle connections do not matter.
+   */
+  private static void connected(HttpConnection connection) {
+    BodyMemory.limitReads(connection);
+    connection.exceptionHandler(
+        why ->
+            log.atDebug()
+                .addKeyValue("reason", why.toString())
+                .log("a connection to the application broke"));
   }
 
   /**
@@ -84,21 +102,20 @@ final class LocalApplication {
     if (position == 0) {
       return Future.succeededFuture(0L);
     }
-    WriterRole role = access.view().role();
+    Duration limit = access.view().role() == WriterRole.STANDBY ? STANDBY_CATCH_UP : CATCH_UP;
+    return positions.await(position, limit).map(position).recover(this::missedPosition);
+  }
+
+  private Future<Long> missedPosition(Throwable failure) {
+    View view = access.view();
+    if (view.role() == WriterRole.PRIMARY && view.serving()) {
+      return Future.succeededFuture(0L); // no node is ahead of it, so the position is invalid
+    }
     String behind = "this node has not reached the position of the client's last write";
-    return positions
-        .await(position, role == WriterRole.STANDBY ? STANDBY_CATCH_UP : CATCH_UP)
-        .map(position)
-        .recover(
-            failure ->
-                switch (role) {
-                  case PRIMARY ->
-                      Future.succeededFuture(
-                          0L); // no node is ahead of it, so the position is invalid
-                  case STANDBY -> Future.failedFuture(ProxyFault.retryable(behind, failure));
-                  case WRITER ->
-                      Future.failedFuture(ProxyFault.refused(ProxyFault.UNAVAILABLE, behind));
-                });
+    return Future.failedFuture(
+        view.role() == WriterRole.WRITER
+            ? ProxyFault.refused(ProxyFault.UNAVAILABLE, behind)
+            : ProxyFault.retryable(behind, failure));
   }
 
   /** Admits an exchange and connects. Nothing is sent yet. */

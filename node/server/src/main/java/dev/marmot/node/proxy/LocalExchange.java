@@ -206,6 +206,7 @@ final class LocalExchange implements Exchange {
         && !(requestEnded && body.ended())) { // otherwise the connection is back in the pool
       var unused = sent.socket().close();
     }
+    body.discard();
     application.closed(this);
     abort.fail(
         sent == null

@@ -24,7 +24,9 @@ final class PositionWaits {
   }
 
   Future<Void> await(long position, Duration limit) {
-    known = access.reached(-1).getNow(known);
+    if (position > known) {
+      known = access.reached(-1).getNow(known);
+    }
     if (position <= known) {
       return Future.succeededFuture();
     }

@@ -28,10 +28,16 @@ final class ProxyLoop {
                       .setFileCachingEnabled(false)
                       .setClassPathResolvingEnabled(false)));
   private final Context context = vertx.getOrCreateContext();
+  private final BodyMemory memory = new BodyMemory();
   private volatile boolean closed;
 
   Vertx vertx() {
     return vertx;
+  }
+
+  /** Confined to the loop. */
+  BodyMemory memory() {
+    return memory;
   }
 
   /** Runs a task after the current event, unless the proxy has stopped. */

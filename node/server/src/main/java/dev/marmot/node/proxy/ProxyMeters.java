@@ -96,7 +96,7 @@ final class ProxyMeters {
             "reason",
             fault.getCause() == null
                 ? fault.getMessage()
-                : fault.getMessage() + ": " + Failures.root(fault).getMessage())
+                : fault.getMessage() + ": " + Failures.root(fault.getCause()).getMessage())
         .log("proxy request failed");
   }
 }

@@ -9,6 +9,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -28,11 +29,10 @@ final class RequestHeads {
       Pattern.compile("(?:^|;) *" + HeaderFields.POSITION_COOKIE + "=([0-9]{1,18}) *(?:;|$)");
 
   /** Applications believe these about the client. CGI and WSGI read an underscore as a dash. */
-  private static final Pattern FORWARDING =
-      Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip|scheme)");
+  private static final Set<String> FORWARDING = Set.of("forwarded", "x-real-ip", "x-scheme");
 
   /** CGI would turn a Proxy field into the variable HTTP_PROXY. */
-  private static final Pattern CONSUMED = Pattern.compile("(?i)host|expect|proxy|marmot[-_].*");
+  private static final Set<String> CONSUMED = Set.of("host", "expect", "proxy");
 
   private final ProxyConfig config;
 
@@ -149,16 +149,17 @@ final class RequestHeads {
   }
 
   private List<ProxyHeader> fields(HttpServerRequest request, String host) {
-    String client = request.remoteAddress().hostAddress().replaceFirst("%.*", "");
+    String client = request.remoteAddress().hostAddress().split("%", 2)[0]; // without an IPv6 zone
     boolean trusted = config.trusted().stream().anyMatch(subnet -> subnet.contains(client));
     List<ProxyHeader> fields = new ArrayList<>(List.of(HeaderFields.field("Host", host)));
     MultiMap forwarding = MultiMap.caseInsensitiveMultiMap();
     for (ProxyHeader field : HeaderFields.endToEnd(request.headers())) {
-      if (FORWARDING.matcher(field.getName()).matches()) {
+      String name = field.getName().toLowerCase(Locale.ROOT).replace('_', '-');
+      if (FORWARDING.contains(name) || name.startsWith("x-forwarded-")) {
         if (trusted && !field.getName().contains("_")) {
           forwarding.add(field.getName(), field.getValue());
         }
-      } else if (!CONSUMED.matcher(field.getName()).matches()) {
+      } else if (!CONSUMED.contains(name) && !name.startsWith("marmot-")) {
         fields.add(field);
       }
     }

@@ -290,4 +290,16 @@ class ProxyGuaranteesTest {
     assertThat(client.message()).endsWith("ok");
     assertThat(route.entry().isLeftAlone()).isTrue();
   }
+
+  @Test
+  void primaryWithoutALease_neverIgnoresAPosition() throws Exception {
+    Proxied node = nodes.add(Map.of("proxy-hold", "100ms"));
+    node.access.become(WriterRole.PRIMARY, 1, false);
+    Proxied serving = nodes.route(false, WRITES).primary();
+    HttpSocket refused = node.request(AHEAD);
+    HttpSocket served = serving.request(AHEAD);
+    serving.answer(OK);
+    assertThat(served.message()).endsWith("ok");
+    assertThat(refused.message()).contains("503", "has not reached the position");
+  }
 }

@@ -130,7 +130,7 @@ class ProxyHttpTest {
           .startsWith("HTTP/1.1 " + refusal.getValue())
           .contains("Marmot-Outcome: not-sent");
     }
-    assertThat(node.request("GET / HTTP/1.1\nHost: a\nX: " + "x".repeat(66_000) + "\n\n").head())
+    assertThat(node.request("GET / HTTP/1.1\nHost: a\nX: " + "x".repeat(33_000) + "\n\n").head())
         .contains(" 431 ");
     assertThat(node.isLeftAlone()).isTrue();
   }
