@@ -102,10 +102,22 @@ final class Handover {
     await(() -> candidate(node).join().getServing(), "node %d does not serve yet".formatted(node));
   }
 
+  /** Runs on the primary, which stays if no other node can take over. */
+  void moveAway() {
+    successor().ifPresent(this::moveTo);
+  }
+
   private void offer(WriterTerm term, int node) {
     log.atInfo().addKeyValue("to", new NodeId(node)).log("handing over");
     role.election.offer(node);
-    await(() -> role.term().number() > term.number(), "node %d has not taken over".formatted(node));
+    // A successor that has stopped meanwhile is not waited for.
+    await(
+        () -> role.term().number() > term.number() || isGone(node),
+        "node %d has not taken over".formatted(node));
+  }
+
+  private boolean isGone(int node) {
+    return Set.of(UNREACHABLE, RoleKeeper.STOPPING).contains(candidate(node).join().getObstacle());
   }
 
   /** Afterwards the file refuses writes, and all its commits are on a majority. */

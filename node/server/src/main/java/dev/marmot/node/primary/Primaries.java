@@ -5,6 +5,7 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Faults;
+import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.PrimaryOrder;
@@ -112,7 +113,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     } else if (view().role() == WriterRole.PRIMARY
         && view().serving()
         && role.fitness.ineligibility(is.voters()).isPresent()) {
-      runOwn(() -> handover.successor().ifPresent(handover::moveTo));
+      runOwn(handover::moveAway);
     }
   }
 
@@ -162,7 +163,13 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   private void run(PrimaryOrder order) {
     switch (order.getKindCase()) {
-      case MOVE_TO -> handover.moveTo(order.getMoveTo());
+      case MOVE_TO -> {
+        if (order.getMoveTo() == 0) {
+          handover.moveAway();
+        } else {
+          handover.moveTo(order.getMoveTo());
+        }
+      }
       case CHOICE -> writers.to(order.getChoice());
       case STOP_WRITES -> {
         Handover.await(
@@ -189,6 +196,21 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     return writers
         .order(primary, PrimaryOrder.newBuilder().setMoveTo(to).build(), Handover.LONGEST)
         .thenCompose(done -> settled());
+  }
+
+  /** Has a node hand over before it is removed, if it is the primary and another can take over. */
+  public CompletionStage<Void> vacate(int node) {
+    if (node != voter.known().primary() || node == role.self) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return handover
+        .survey()
+        .thenCompose(
+            all ->
+                all.getOrDefault(node, Candidate.getDefaultInstance()).getServing()
+                    ? writers.order(
+                        node, PrimaryOrder.newBuilder().setMoveTo(0).build(), Handover.LONGEST)
+                    : CompletableFuture.completedFuture(null));
   }
 
   /** Changes which nodes may write. The first primary is this node, unless another is preferred. */

@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
  * in step. Thread-safe; works on a thread of its own.
  */
 final class RoleKeeper implements AutoCloseable {
+  static final String STOPPING = "it is stopping";
+
   private static final Logger log = LoggerFactory.getLogger(RoleKeeper.class);
   private static final long STARTING_MILLIS = 50;
   private static final long STANDBY_MILLIS = 250;
@@ -99,7 +101,7 @@ final class RoleKeeper implements AutoCloseable {
     boolean sound = fitness.fault().isEmpty();
     Candidate.Builder own = fitness.candidate(voters);
     if (leaving) {
-      own.setObstacle("it is stopping");
+      own.setObstacle(STOPPING);
     }
     Election.Situation situation = new Election.Situation(term, voters, own.build(), sound);
     long now = Lease.now();

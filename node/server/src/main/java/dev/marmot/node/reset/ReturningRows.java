@@ -66,11 +66,19 @@ public final class ReturningRows implements AutoCloseable {
   /** What this node is about to do; empty when nothing. */
   public Optional<String> state() {
     return copy.map(
-        path -> "is about to write the rows of " + path + " over those of the cluster" + failure);
+        path ->
+            "is about to write the rows of "
+                + path
+                + " over those of the cluster"
+                + (isStandby() ? " once it is the primary; see `marmot primary move`" : failure));
+  }
+
+  private boolean isStandby() {
+    return !replicator.state().writers().mayWrite(self.value());
   }
 
   private void look() {
-    if (copy.isEmpty() || System.nanoTime() - dueNanos < 0 || !hasCaughtUp()) {
+    if (copy.isEmpty() || System.nanoTime() - dueNanos < 0 || !hasCaughtUp() || isStandby()) {
       return;
     }
     try {

@@ -1,10 +1,14 @@
 package dev.marmot.node.verify;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.VerifyRowsReply;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,13 +38,13 @@ final class Repair {
   }
 
   /** Returns how many rows were sent again. */
-  long run() {
+  long run(WriterTerm term) {
     long sent = 0;
     for (Difference difference : round.differences()) {
       List<Integer> others =
           difference.differing().stream().filter(n -> !difference.missing().contains(n)).toList();
       if (!difference.majority().isEmpty() && !others.isEmpty()) {
-        int healer = difference.majority().contains(self) ? self : difference.majority().get(0);
+        int healer = healer(difference, term);
         sent +=
             repair(
                 difference,
@@ -55,6 +59,18 @@ final class Repair {
       }
     }
     return sent;
+  }
+
+  private int healer(Difference difference, WriterTerm term) {
+    return difference.majority().stream()
+        .filter(term::mayWrite)
+        .min(Comparator.comparing(node -> node != self))
+        .orElseThrow(
+            () ->
+                new ControlException(
+                    Kind.FAILED,
+                    "cannot repair table %s: it differs on the primary, and standbys send nothing; run `marmot primary move %d` first"
+                        .formatted(difference.table(), difference.majority().get(0))));
   }
 
   /**

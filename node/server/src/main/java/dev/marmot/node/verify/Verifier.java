@@ -80,7 +80,7 @@ public final class Verifier implements AutoCloseable {
         return reply.setReport(report).build();
       }
       task.step("resending the rows of the majority");
-      sent = new Repair(self.value(), round).run();
+      sent = new Repair(self.value(), round).run(replicator.state().writers());
       reply.setBeforeRepair(report).setResent(sent).setReport(report);
     }
     if (sent == 0) {

@@ -102,7 +102,12 @@ public final class NodeControl implements ControlPlane {
             .on(ControlGrpc.getMoveMethod(), shards::move)
             .on(ControlGrpc.getDrainMethod(), shards::drain)
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
-            .on(ControlGrpc.getRemoveMethod(), remove::remove)
+            .on(
+                ControlGrpc.getRemoveMethod(),
+                request ->
+                    node.primaries()
+                        .vacate(request.getNode())
+                        .thenCompose(done -> remove.remove(request)))
             .on(
                 ControlGrpc.getSetVotingMethod(),
                 new VotingHandler(node.config().self(), node.raft(), node.peers())::set)
