@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A migration gives another result on a follower than on its author. */
-class ChecksumMismatchIT {
+class ChecksumMismatchCampaign {
   private static final String SCHEMA =
       "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES(1,'a'),(2,'b');";
   private static final String WRITE = "INSERT INTO t VALUES(3,'c');";

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications migrate: on one node, on all at once, and while Marmot does not run. */
-class SchemaIT {
+class SchemaCampaign {
   private static final String SCHEMA =
       "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES(1,'a'),(2,'b');";
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The first start of a cluster whose files differ. One cluster, one story. */
-class FirstStartIT {
+class FirstStartCampaign {
   private static final String SCHEMA =
       """
       CREATE TABLE orders(id INTEGER PRIMARY KEY, v TEXT);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The web page of the control pane in a real browser. Pictures are in target/screenshots. */
-class PageIT {
+class PageCampaign {
   private static final Duration SOON = Duration.ofSeconds(20);
 
   private static void shows(Browser page, String selector, String text) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of docs/operations, while applications write on every node. */
-class OperationsIT {
+class OperationsCampaign {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
   /** Writes until a file appears; a failed write ends it with an error. */
