@@ -13,7 +13,7 @@ import java.util.Optional;
  * connection.
  */
 public final class StandbyTrigger {
-  private static final String NAME = "__marmot__standby";
+  private static final String NAME = "__marmot_standby";
 
   private StandbyTrigger() {}
 

@@ -13,10 +13,11 @@ public final class Sql {
   /** First characters of the names of everything that Marmot creates in a file. */
   public static final String OWN_PREFIX = "__marmot_";
 
-  /** With the indexes on them, and the table of a backup. */
+  /** With the indexes on them, the table of a backup, and a standby's trigger. */
   private static final Set<String> OWN_TABLES =
       Stream.concat(
-              Stream.of("backup", "conflict_place", "moved_place").map(OWN_PREFIX::concat),
+              Stream.of("backup", "conflict_place", "moved_place", "standby")
+                  .map(OWN_PREFIX::concat),
               Stream.of(OwnTable.values()).map(OwnTable::sqlName))
           .collect(Collectors.toUnmodifiableSet());
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.doctor.Report.Level;
@@ -21,6 +22,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -304,6 +306,21 @@ class DoctorTest {
     SqliteReplicaStore.open(file, StoreOptions.defaults("n1")).close();
 
     assertThat(whats(examine(file), Level.PROBLEM)).isEmpty();
+  }
+
+  @Test
+  void standby_isNoProblem_andCleanupMakesItWritable() throws SQLException {
+    Path file = file("CREATE TABLE t(id INTEGER PRIMARY KEY)");
+    try (SqliteReplicaStore store = SqliteReplicaStore.open(file, StoreOptions.defaults("n1"))) {
+      store.refuseWrites(Optional.of("standby"));
+    }
+
+    assertThat(whats(examine(file), Level.PROBLEM)).isEmpty();
+    var unused = new Cleanup(new DatabaseFile(file, Duration.ofSeconds(1))).run();
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      Statements.execute(connection, "INSERT INTO t VALUES(1)");
+      assertThat(Statements.number(connection, "SELECT count(*) FROM sqlite_schema")).isOne();
+    }
   }
 
   @Test
