@@ -85,6 +85,11 @@ public interface ApplyTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("cannot begin a term: this store keeps none");
   }
 
+  /** The state that a commit would leave now. */
+  default ReplicaState state() {
+    throw new UnsupportedOperationException("cannot read the state: this store keeps no terms");
+  }
+
   /** Whether rows or schema changes of this file are not in the order log yet. */
   default boolean hasUnsent() {
     throw new UnsupportedOperationException(

@@ -222,6 +222,11 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public ReplicaState state() {
+    return next.toState();
+  }
+
+  @Override
   public boolean hasUnsent() {
     return open.get(
         "read the change log",

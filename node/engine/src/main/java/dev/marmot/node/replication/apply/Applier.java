@@ -149,7 +149,7 @@ public final class Applier {
     } catch (TooManyRemovalsException e) {
       List<Plan.Entry> before =
           entries.stream().takeWhile(entry -> entry.index() < e.position()).toList();
-      if (before.isEmpty()) {
+      if (before.isEmpty() || before.size() == entries.size()) {
         throw e;
       }
       writeRows(before);
@@ -338,6 +338,9 @@ public final class Applier {
       fencing.check(tx, behind);
       behind.forEach(batch::apply);
       batch.finish();
+      if (migration == null && store.hasPendingRows() && !store.state().writers().mayWrite(self)) {
+        new LaterParts(planner, migrations, writers).addTo(batch, tx);
+      }
       batch.askAboutRemovals(observer, migration == null ? List.of() : migration.finish());
       tx.commit();
       freedNanos = tx.freedNanos();

@@ -26,6 +26,7 @@ final class Batch {
   private final List<Consumer<Observer>> news = new ArrayList<>();
   private final Map<Integer, LastApplied> last = new HashMap<>();
   private final List<List<Conflict>> removals = new ArrayList<>();
+  private boolean forgetsRows;
   private long ownSeq;
   private int changeSets;
   private int rows;
@@ -79,10 +80,17 @@ final class Batch {
         Placed placed = rowRules.apply(apply.changes(), entry.index(), slot++);
         note(apply.changes());
         removals.add(rowRules.removed());
-        news.add(observer -> observer.applied(placed));
+        Placed told =
+            forgetsRows ? new Placed(placed.changes().with(List.of()), List.of()) : placed;
+        news.add(observer -> observer.applied(told));
       }
     }
     end(entry);
+  }
+
+  /** The observer is told of further change sets without their rows. */
+  void forgetRows() {
+    forgetsRows = true;
   }
 
   private void note(ChangeSet changes) {
@@ -99,7 +107,7 @@ final class Batch {
     tx.position(entry.term(), entry.index());
   }
 
-  /** What is done once for all entries. */
+  /** What is done once for all entries so far. */
   void finish() {
     last.forEach(tx::last);
     if (ownSeq > 0) {

@@ -65,7 +65,7 @@ public final class Planner {
     this.logs = logs;
     this.chunks = chunks;
     this.rules = rules;
-    this.continuations = new Continuations(logs);
+    this.continuations = new Continuations(logs, chunks);
   }
 
   Continuations continuations() {

@@ -2,10 +2,17 @@ package dev.marmot.node.replication.order;
 
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.ReplicaState.LastApplied;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Continuations {
   private final OrderedLogs logs;
+  private final ChunkIndex chunks;
   private @Nullable Search search;
   private volatile boolean waiting;
 
@@ -24,6 +32,7 @@ public final class Continuations {
     WHOLE,
     /** The epoch ends first. */
     CUT_OFF,
+    /** The last part, or a chunk of any part, is not here yet. */
     UNDECIDED
   }
 
@@ -32,6 +41,7 @@ public final class Continuations {
     private final ChangeSetId first;
     private final long from;
     private final OrderState order;
+    private final Deque<Record> incomplete = new ArrayDeque<>();
     private long index;
     private long lastNumber;
     private Fate fate = Fate.UNDECIDED;
@@ -57,6 +67,13 @@ public final class Continuations {
         return;
       }
       Optional<ChangeSetId> accepted = order.take(item).filter(id -> id.origin() == first.origin());
+      accepted.ifPresent(
+          id ->
+              incomplete.add(
+                  Record.newBuilder()
+                      .setId(id.toWire())
+                      .setChunks(item.getRecord().getChunks())
+                      .build()));
       if (order.judge(first) == Verdict.DEAD) {
         fate = Fate.CUT_OFF;
       } else if (accepted.isPresent() && !item.getRecord().getContinued()) {
@@ -66,7 +83,8 @@ public final class Continuations {
     }
   }
 
-  public Continuations(OrderedLogs logs) {
+  public Continuations(OrderedLogs logs, ChunkIndex chunks) {
+    this.chunks = chunks;
     this.logs = logs;
   }
 
@@ -94,7 +112,27 @@ public final class Continuations {
       now.index++;
     }
     waiting = now.fate == Fate.UNDECIDED;
-    return now.fate;
+    while (!now.incomplete.isEmpty() && isHere(now.incomplete.getFirst())) {
+      now.incomplete.removeFirst();
+    }
+    return now.fate == Fate.WHOLE && !now.incomplete.isEmpty() ? Fate.UNDECIDED : now.fate;
+  }
+
+  private boolean isHere(Record part) {
+    ChangeSetId id = ChangeSetId.of(part.getId());
+    return IntStream.range(0, part.getChunks()).allMatch(i -> chunks.has(id, i));
+  }
+
+  /** Whether a state has some parts of the transaction that was found whole last, but not all. */
+  public boolean isBetweenParts(Supplier<ReplicaState> state) {
+    Search now = search;
+    if (now == null || now.fate != Fate.WHOLE) {
+      return false;
+    }
+    LastApplied last = state.get().lastOf(now.first.origin());
+    return last.epoch() == now.first.epoch()
+        && last.number() >= now.first.number()
+        && last.number() < now.lastNumber;
   }
 
   /** Call when a snapshot has passed the part that was asked for last. */

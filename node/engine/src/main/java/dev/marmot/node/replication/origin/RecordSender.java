@@ -39,7 +39,8 @@ final class RecordSender {
       if (f.recordAttempt().isCommitted()) {
         continue; // ordered, not applied here yet
       }
-      boolean alone = EntryBuilder.standsAlone(f.record());
+      // A part may have to wait, and the records before it must not.
+      boolean alone = EntryBuilder.standsAlone(f.record()) || f.record().getContinued();
       boolean complete = f.chunksCommitted() || !rules.keep(Rule.CHUNKS_BEFORE_RECORD);
       if (!complete
           || !f.recordAttempt().isDue(now)

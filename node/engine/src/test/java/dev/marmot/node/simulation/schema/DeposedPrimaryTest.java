@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -146,6 +147,23 @@ final class DeposedPrimaryTest {
 
     assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann");
     assertThat(node(1).conflicts()).hasSize(1_000);
+  }
+
+  @Test
+  void largeTransaction_becomesVisibleOnAStandbyAtOnce() throws SQLException {
+    start(false, Set.of());
+    write(
+        1,
+        "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) INSERT INTO users(name) SELECT i FROM n");
+    Set<Integer> seen = new TreeSet<>();
+    for (int step = 0; step < 500 && !seen.contains(3_001); step++) {
+      work(1);
+      node(2).deliver(1);
+      node(2).apply();
+      seen.add(rows(2).size());
+    }
+
+    assertThat(seen).containsExactly(1, 3_001);
   }
 
   @Test
