@@ -76,7 +76,8 @@ class Node(Program):
 
     def command(self):
         """What starts the node."""
-        return [self.launcher, "run", f"--node-id={self.number}", f"--db-path={self.db}", f"--raft-path={self.raft}",
+        database = [] if "--witness" in self.options else [f"--db-path={self.db}"]
+        return [self.launcher, "run", f"--node-id={self.number}", *database, f"--raft-path={self.raft}",
                 f"--bind={self.address}", f"--bind-pane=127.0.0.1:{self.pane}", *self.options]
 
     def environment(self, **more):

@@ -10,7 +10,7 @@ class ProgramEnded(RuntimeError):
 class Program:
     """Can be started again after it ended. Confined to the main thread."""
 
-    good_ends = ()  # the exit codes with which it may end by itself
+    good_ends: tuple[int, ...] = ()  # the exit codes with which it may end by itself
 
     def __init__(self, name, log):
         self.name, self.log = name, log

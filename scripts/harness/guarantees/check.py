@@ -2,7 +2,6 @@
 import functools
 import os
 import random
-import shlex
 import sqlite3
 import subprocess
 import sys
@@ -22,9 +21,9 @@ from .losses import Losses
 from .operations import Operations, post
 from .options import parse, parser
 from .planted import environment as without_rule
+from .serial import run as serial
 from .site import Site
 
-MOST_PRINTED = 40
 SEARCH_SECONDS = 150  # after them no further run looks for a planted bug
 GROUPS = ("processes", "operations", "losses", "network", "full", "clocks")
 NO_PROOF = ("not exercised", "slow", "error", "unbounded")  # of a planted bug
@@ -43,8 +42,13 @@ Checks Marmot's guarantees on real processes, under load and faults: see docs/re
   clocks      clocks that jump (needs a C compiler)
   power       losses of power (needs a C compiler); not with losses, full or clocks
 
-Beside each node two applications write and one reads; what they saw is judged in the end. Exit code 0: no anomaly.""")
-    made.add_argument("--faults", type=lambda text: text.split(","), default=GROUPS,
+Beside each node two applications write and one reads; what they saw is judged in the end. Exit code 0: no anomaly.
+
+With --writers primary they write as fast as they can, through the proxies and into any file that allows it, and the
+history must be that of a single server. The faults are processes, operations (handovers), network and clocks.""")
+    made.add_argument("--writers", choices=("all", "primary"), default="all", help="of the cluster (%(default)s)")
+    made.add_argument("--witness", action="store_true", help="with --writers primary: the last node is a witness")
+    made.add_argument("--faults", type=lambda text: text.split(","),
                       help="some of those above, with commas (all but power)")
     made.add_argument("--minutes", type=float, default=5,
                       help="how long they last at least; each kind happens at least once (%(default)s)")
@@ -91,6 +95,18 @@ class Run:
         if self.chosen.other_version:
             kinds["rolling change of version"] = functools.partial(operations.upgrade, self.chosen.other_version)
         return kinds
+
+    def steps(self):
+        """What the run consists of."""
+        return [self.play, self.judge, *([] if self.chosen.short else [self.follow_feed])]
+
+    def applications(self):
+        """The processes that use the files."""
+        return self.cluster.writers + self.cluster.blogs + self.cluster.readers
+
+    def last_anomalies(self):
+        """Of the whole run."""
+        return self.health.anomalies()
 
     def play(self):
         """Load and faults, then a barrier on every node."""
@@ -220,21 +236,8 @@ class Run:
 
     def report(self):
         """Prints what happened, and writes the pages."""
-        tables = self.tables | {"At most": self.health.most}
-        for title, counts in tables.items():
-            print(f"{title}: " + "; ".join(f"{kind} {number}" for kind, number in counts.items()))
-        told = [str(anomaly)[:2000] for anomaly in self.anomalies[:MOST_PRINTED]]
-        verdict = "no anomaly"
-        if told:
-            verdict = f"{len(self.anomalies)} anomalies: {dict(Counter(anomaly.kind for anomaly in self.anomalies))}"
-            print(*told, *self.faults.log[-12:], f"files, logs and journals: {self.cluster.home}", sep="\n")
-        if self.chosen.report:
-            report.write(self.chosen.report, f"Torture with seed {self.chosen.seed}: {verdict}", {
-                "Again": {"command": shlex.join(["scripts/torture", *sys.argv[1:], f"--seed={self.chosen.seed}"])},
-                "Anomalies": dict(enumerate(told, 1)), **tables,
-                "Until all replicate again": report.histogram(self.health.recoveries),
-                "Course": dict(enumerate(self.faults.log, 1))})
-        print(verdict, flush=True)
+        report.conclude(self, self.tables | {"At most": self.health.most},
+                        {"Until all replicate again": report.histogram(self.health.recoveries)})
 
 
 def conflict(entry):
@@ -247,18 +250,18 @@ def conflict(entry):
 def torture(chosen, home, planted=None):
     """One run. What was recorded is judged also when the end was not reached."""
     with Site() as site:
-        run = Run(chosen, home, site)
+        run = (serial.PrimaryRun if chosen.writers == "primary" else Run)(chosen, home, site)
         for node in site.nodes if planted else ():
             node.variables.update(without_rule(os.path.dirname(home), planted))
             # Entries that are applied one by one meet more of the rules than those that gather.
             node.options.append("--apply-wait-millis=0")
-        for step in (run.play, run.judge, *([] if chosen.short else [run.follow_feed])):
+        for step in run.steps():
             try:
                 step()
             except (RuntimeError, OSError, sqlite3.Error, subprocess.TimeoutExpired) as e:
                 run.anomalies.append(Anomaly("failed" if isinstance(e, ProgramEnded) else "stuck", str(e)))
-                kill_together(run.cluster.writers + run.cluster.blogs + run.cluster.readers)
-        run.anomalies += run.health.anomalies()
+                kill_together(run.applications())
+        run.anomalies += run.last_anomalies()
     return run
 
 
@@ -278,8 +281,12 @@ def main():
     """scripts/torture."""
     made = options()
     chosen = parse(made)
-    chosen.faults = ["processes"] if chosen.short else chosen.faults
-    possible = ("power", "processes", "operations", "network") if "power" in chosen.faults else GROUPS
+    possible = serial.GROUPS if chosen.writers == "primary" else GROUPS
+    chosen.faults = ["processes"] if chosen.short else chosen.faults or possible
+    if chosen.writers == "all" and "power" in chosen.faults:
+        possible = ("power", "processes", "operations", "network")
+    if chosen.writers == "all" and chosen.witness:
+        made.error("cannot use --witness without --writers primary")
     if set(chosen.faults) - set(possible):
         made.error(f"cannot mix {','.join(chosen.faults)}: choose from {', '.join(possible)}")
     print(f"seed {chosen.seed}, {chosen.nodes} nodes, {chosen.minutes:g} minutes", flush=True)

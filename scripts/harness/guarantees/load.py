@@ -80,6 +80,10 @@ class LoadedCluster(cluster.Cluster):
         """Those on the server of a node."""
         return [self.writers[index], self.blogs[index], self.readers[index]]
 
+    def central(self):
+        """The number of the leader of the order log; 0 if there is none."""
+        return self.nodes[0].leaders()[0]
+
     def await_replicating(self, limit=120):
         """Returns when every node has what was committed anywhere until now, and says when each step was over."""
         begin, steps = time.monotonic(), []

@@ -2,7 +2,11 @@
 import html
 import math
 import pathlib
+import shlex
+import sys
+from collections import Counter
 
+MOST_PRINTED = 40
 LIMITS = (1, 2, 3, 5, 7, 10, 15, 30, math.inf)
 STYLE = "body{font:15px sans-serif;max-width:60em;margin:2em auto}td{padding:.1em 1em .1em 0;vertical-align:top}"
 
@@ -15,6 +19,22 @@ def histogram(recoveries):
     kind, longest = max(recoveries, key=lambda one: one[1], default=("nothing", 0))
     return ({span: f"{'█' * math.ceil(30 * count / most)} {count}" for span, count in counts.items()}
             | {"the longest": f"{longest:.1f} s, after: {kind}"})
+
+
+def conclude(run, tables, more):
+    """Prints the tables and the verdict of a run, and writes its pages, which also have `more` tables."""
+    for title, counts in tables.items():
+        print(f"{title}: " + "; ".join(f"{kind} {number}" for kind, number in counts.items()))
+    told = [str(anomaly)[:2000] for anomaly in run.anomalies[:MOST_PRINTED]]
+    verdict = "no anomaly"
+    if told:
+        verdict = f"{len(run.anomalies)} anomalies: {dict(Counter(anomaly.kind for anomaly in run.anomalies))}"
+        print(*told, *run.faults.log[-12:], f"files, logs and journals: {run.cluster.home}", sep="\n")
+    if run.chosen.report:
+        write(run.chosen.report, f"Torture with seed {run.chosen.seed}: {verdict}", {
+            "Again": {"command": shlex.join(["scripts/torture", *sys.argv[1:], f"--seed={run.chosen.seed}"])},
+            "Anomalies": dict(enumerate(told, 1)), **tables, **more, "Course": dict(enumerate(run.faults.log, 1))})
+    print(verdict, flush=True)
 
 
 def write(stem, title, tables):

@@ -57,4 +57,5 @@ class Site(contextlib.ExitStack):
             for node in self.nodes:
                 pathlib.Path(f"{node.home}.clock").write_bytes(bytes(8))
                 node.variables.update(LD_PRELOAD=library, CLOCK_OFFSET=f"{node.home}.clock")
-        furnish(self.nodes, power.library(home) if "power" in chosen.faults else None, chosen.lying_disk)
+        if chosen.writers == "all":
+            furnish(self.nodes, power.library(home) if "power" in chosen.faults else None, chosen.lying_disk)

@@ -12,11 +12,11 @@ from .load import create
 
 
 def of_network(faults, switch):
-    """By name. The node that suffers is the leader of the order log, unless chance wants another."""
+    """By name. The node that suffers is the central one, unless chance wants another."""
     def spoil(link, chosen):
         faults.cluster.await_ready()
         one, other = (node.number for node in faults.some(2))
-        leader = faults.cluster.nodes[0].leaders()[0]
+        leader = faults.cluster.central()
         one = leader if leader not in (0, other) else one
         pairs = [pair for pair in itertools.permutations(faults.cluster.origins, 2) if chosen(pair, one, other)]
         faults.note(f"{link} from, to: {pairs}")

@@ -18,6 +18,13 @@ class GuaranteesJudgeTest {
         .contains("two_nodes_disagree_about_two_others");
   }
 
+  @Test
+  void judgeOfOnePrimaryFindsWhatItMustFind() throws Exception {
+    assertThat(run("harness.guarantees.serial.test_judge"))
+        .endsWith("OK")
+        .contains("two_primaries_read_the_same_state");
+  }
+
   /** Left out where there is no C compiler. */
   @Test
   void aLossOfPowerTakesWhatWasNotSynced() throws Exception {
