@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -243,6 +244,10 @@ final class TestCluster implements AutoCloseable {
   }
 
   void start(RaftOptions options) throws IOException {
+    start(options, Set.of());
+  }
+
+  void start(RaftOptions options, Set<NodeId> witnesses) throws IOException {
     Recorder recorder = new Recorder();
     recorders.put(options.self(), recorder);
     RatisNode node =
@@ -251,7 +256,7 @@ final class TestCluster implements AutoCloseable {
             recorder,
             failure -> failures.add(failure),
             new RatisNode.Limits(proposalLimit, STUCK_LIMIT));
-    node.start();
+    node.start(witnesses);
     nodes.put(options.self(), node);
   }
 
