@@ -64,7 +64,8 @@ final class ConfigValues {
   }
 
   void fault(String key, String problem, String value) {
-    faults.add(new ConfigFault(key, problem, value));
+    faults.add(
+        new ConfigFault(key, problem, value.isEmpty() ? value : NodeOptions.shown(key, value)));
   }
 
   List<ConfigFault> faults() {

@@ -42,6 +42,13 @@ class ExecConfigTest {
   }
 
   @Test
+  void refusedCommand_isNotRepeated() {
+    assertThatThrownBy(() -> load("exec", "serve --password=hunter2", "witness", "true"))
+        .hasMessageContaining("exec")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
   void listInFile_isRefused(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve("marmot.yaml"), "exec: [gitea, web]");
 

@@ -117,6 +117,17 @@ class MarmotTest {
   }
 
   @Test
+  void exec_isIgnored_soThatTheApplicationDoesNotStartItself() {
+    EmbeddedOptions given =
+        EmbeddedOptions.read(
+            Map.of("node-id", "1", "db-path", "a.db", "bind", "localhost:1"),
+            Map.of("MARMOT_EXEC", "java -jar shop.jar"));
+    assertThat(given.config().availability().exec()).isEmpty();
+    assertThat(given.warnings())
+        .anyMatch(warning -> warning.startsWith("option exec has no effect"));
+  }
+
+  @Test
   void aNodeThatFails_closesItself_andSaysWhy(@TempDir Path directory) throws Exception {
     LocalPorts ports = LocalPorts.choose(2);
     Path file = Files.createFile(directory.resolve("b.db"));

@@ -40,7 +40,7 @@ class SupervisorTest {
   private static final String FAILING = "echo $$ >>starts; exit 7";
 
   @TempDir Path folder;
-  private final FakeAccess access = new FakeAccess();
+  private final ScriptedAccess access = new ScriptedAccess();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final ApplicationMeters meters = new ApplicationMeters(registry);
   private Supervisor supervisor;
@@ -114,7 +114,7 @@ class SupervisorTest {
     access.become(WriterRole.PRIMARY, 1, true);
     List<Long> pids = started(1);
 
-    access.lease = () -> Optional.of(FakeAccess.LEASE.dividedBy(4));
+    access.lease = () -> Optional.of(ScriptedAccess.LEASE.dividedBy(4));
     until(() -> lines("events").contains("TERM"));
     assertThat(pids).allMatch(SupervisorTest::lives);
     access.lease = () -> Optional.of(Duration.ofMillis(50));
@@ -139,7 +139,7 @@ class SupervisorTest {
     try {
       until(() -> pids.stream().noneMatch(SupervisorTest::lives));
     } finally {
-      resumed.complete(Optional.of(FakeAccess.LEASE));
+      resumed.complete(Optional.of(ScriptedAccess.LEASE));
     }
     started(2);
     assertThat(supervisor.warnings()).as("the application is not to blame").isEmpty();
@@ -248,7 +248,8 @@ class SupervisorTest {
 
   private void supervise(String script, Duration grace) {
     RestartPolicy policy = new RestartPolicy(Duration.ofMillis(1), Duration.ofHours(1));
-    supervisor = new Supervisor(command(script, grace), access, FakeAccess.LEASE, meters, policy);
+    supervisor =
+        new Supervisor(command(script, grace), access, ScriptedAccess.LEASE, meters, policy);
     supervisor.start();
   }
 

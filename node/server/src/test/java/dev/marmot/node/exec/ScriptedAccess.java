@@ -12,7 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /** A role and a lease that a test sets. */
-final class FakeAccess implements WriteAccess {
+final class ScriptedAccess implements WriteAccess {
   static final Duration LEASE = Duration.ofSeconds(8);
 
   final List<Duration> stepDowns = new CopyOnWriteArrayList<>();
