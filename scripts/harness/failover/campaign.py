@@ -91,7 +91,7 @@ class Campaign:
         copy = self._copy(first, "first")
         with running(copy):
             self.workload.seed(copy)
-        introduce(self.nodes, "--writers=primary")
+        introduce(self.nodes)
         secret, preloaded = os.urandom(24).hex(), power.library(str(self.home))
         for machine in self.machines:
             with contextlib.closing(contents.connect(str(first))) as db, contextlib.closing(machine.connect()) as own:
@@ -111,7 +111,8 @@ class Campaign:
             raise RuntimeError("; ".join(ended))
 
     def _await_service(self) -> None:
-        """Until every node is ready and every proxy has acknowledged a write."""
+        """Until a deposed primary has rolled back, every node is ready and every proxy has acknowledged a write."""
+        self._await(lambda: all(machine.barrier(5) for machine in self.machines), "every server to catch up")
         Cluster(self.nodes).await_ready(limit=LIMIT)
         since, wanted = time.monotonic(), 1 if self.plan.bypass else len(self.machines)
         self._await(lambda: len(self.load.served(since)) >= wanted, "every proxy to acknowledge a write")

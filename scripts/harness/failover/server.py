@@ -26,7 +26,7 @@ class Machine(CabledNode):
     def supervise(self, copy: Supervisable) -> None:
         """Adds the options. If one of the application's servers exits, the whole command does."""
         servers = "".join(f"{shlex.join(words)} & " for words in copy.configure())
-        self.options += [f"--exec=cd {shlex.quote(str(copy.site.home))}; {servers}wait -n",
+        self.options += ["--writers=primary", f"--exec=cd {shlex.quote(str(copy.site.home))}; {servers}wait -n",
                          f"--proxy=127.0.0.1:{PROXY_PORT}", f"--proxy-to=127.0.0.1:{copy.port}"]
         self.variables.update(copy.environment, PYTHONDONTWRITEBYTECODE="")
 
