@@ -41,7 +41,7 @@ def examples(tools):
     """The examples for containers, and completion in real shells."""
     dist = os.path.join(os.path.dirname(SCRIPTS), "node", "app", "src", "dist")
     output(f"{tools}/hadolint", "Dockerfile", cwd=dist)
-    output(f"{tools}/kubernetes-validate", "--strict", "kubernetes.yaml", cwd=dist)
+    output(f"{tools}/kubernetes-validate", "--strict", "kubernetes.yaml", "kubernetes-primary.yaml", cwd=dist)
     output(f"{tools}/check-jsonschema", "--builtin-schema=vendor.compose-spec", "compose.yaml", cwd=dist)
     path = {**os.environ, "PATH": SCRIPTS + os.pathsep + os.environ["PATH"]}
     expect("fish", output("fish", "-c", "marmot completion fish | source; complete -C 'marmot certs node --ho'",
