@@ -199,7 +199,12 @@ final class Assembly {
                 work));
     node.peers().start(new Misfits(health::everReady, health::warn, failed));
     List<Runnable> later =
-        List.of(recovery::start, returning::start, verify::start, conflicts::start, leftOut::start);
+        List.of(
+            () -> recovery.start(opened.feed()::snapshot),
+            returning::start,
+            verify::start,
+            conflicts::start,
+            leftOut::start);
     parts
         .add(first)
         .start(

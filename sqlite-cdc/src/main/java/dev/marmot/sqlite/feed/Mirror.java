@@ -8,6 +8,9 @@ import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.PageCopy;
+import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
@@ -15,8 +18,10 @@ import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -72,6 +77,19 @@ public final class Mirror implements FeedStore, AutoCloseable {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("open the mirror " + file, e);
     }
+  }
+
+  /** Makes a snapshot of a mirror that another thread is writing. */
+  public static SqliteSnapshot snapshot(Path mirror, Path target) throws IOException {
+    Files.deleteIfExists(target);
+    PageCopy.copy(mirror, PrivateFiles.create(target));
+    try (Connection copy = OrderedCopy.connect(target)) {
+      var unused =
+          DatabaseFile.text(copy, "PRAGMA main.journal_mode=DELETE"); // it is read without locks
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("make a snapshot of the mirror " + mirror, e);
+    }
+    return SqliteSnapshot.open(target);
   }
 
   @Override

@@ -17,7 +17,10 @@ import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.feed.FeedGapException;
+import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +101,15 @@ public final class Feed implements AutoCloseable {
                     Kind.INVALID,
                     "cannot save a snapshot: this node has no snapshot-store; name a file"))
         .save();
+  }
+
+  /** A snapshot of the mirror, if there is one at this position or later. */
+  public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
+    Optional<MirrorView.Ready> mirror =
+        parts.view().ready().filter(ready -> ready.span().newest() >= position);
+    return mirror.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Mirror.snapshot(mirror.get().file(), target));
   }
 
   /** What is kept, and how far each sink is. */

@@ -4,6 +4,7 @@ import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.Signal;
+import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
@@ -52,6 +53,7 @@ public final class Recovery implements AutoCloseable {
   private volatile boolean running = true;
   private volatile @Nullable String problem;
   private volatile String coming = "";
+  private volatile OwnCopy ownCopy = (position, target) -> Optional.empty();
 
   /**
    * @param directory where snapshots are kept while they come
@@ -74,7 +76,15 @@ public final class Recovery implements AutoCloseable {
     this.thread.setDaemon(true);
   }
 
-  public void start() {
+  /** A second copy of the rows on this node, which holds no unsent commit. */
+  @FunctionalInterface
+  public interface OwnCopy {
+    /** Empty if there is none at this position or later. */
+    Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException;
+  }
+
+  public void start(OwnCopy copy) {
+    ownCopy = copy;
     replicator.onBehind(fellBehind::raise);
     thread.start();
   }
@@ -115,6 +125,10 @@ public final class Recovery implements AutoCloseable {
       problem = null;
       return;
     }
+    if (replicator.fencing().filter(Fencing::isDue).isPresent()
+        && rollBackAlone(needed.getAsLong())) {
+      return;
+    }
     List<NodeId> donors = donors(needed.getAsLong());
     if (donors.isEmpty()) {
       problem = "no node that has reached that position answers";
@@ -130,6 +144,20 @@ public final class Recovery implements AutoCloseable {
     }
     if (allHoldBack) {
       var unused = attempt(donors.get(0), needed.getAsLong(), true);
+    }
+  }
+
+  private boolean rollBackAlone(long needed) throws InterruptedException {
+    try {
+      Optional<SqliteSnapshot> own =
+          ownCopy.snapshot(needed, Files.createDirectories(directory).resolve("rollback.db"));
+      if (own.isPresent()) {
+        install(own.get());
+      }
+      return own.isPresent();
+    } catch (IOException | RuntimeException e) {
+      log.atWarn().setCause(e).log("no snapshot from the mirror");
+      return false;
     }
   }
 
@@ -209,6 +237,10 @@ public final class Recovery implements AutoCloseable {
       replicator.donorWaits(-1);
       coming = "";
     }
+    install(snapshot);
+  }
+
+  private void install(SqliteSnapshot snapshot) throws IOException, InterruptedException {
     long start = System.nanoTime();
     coming = ", installing it";
     try {

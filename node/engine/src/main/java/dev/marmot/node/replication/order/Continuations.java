@@ -89,6 +89,8 @@ public final class Continuations {
   }
 
   /**
+   * Finds out what becomes of a part.
+   *
    * @param index of the entry that holds the part
    * @param order before the part, which it would accept; is not changed
    */

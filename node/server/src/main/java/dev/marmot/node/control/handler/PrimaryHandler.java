@@ -11,6 +11,7 @@ import dev.marmot.proto.v1.WriterChoice;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.RolledBack;
+import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,7 +118,19 @@ record PrimaryHandler(NodeParts node) {
         .map(
             due ->
                 "has commits that it may not send, and rolls them back with a snapshot; if no other node with a database will return, run `marmot primary keep-unsent`")
+        .or(() -> deposed(node))
         .or(node.primaries()::awaitsFirst);
+  }
+
+  /** Until it has applied its successor's term, it cannot know whether it has to roll back. */
+  private static Optional<String> deposed(NodeParts node) {
+    WriterTerm applied = node.replicator().state().writers();
+    View view = node.primaries().view();
+    return applied.primary() == node.config().self().value()
+            && view.role() == WriterRole.STANDBY
+            && view.term() > applied.number()
+        ? Optional.of("was the primary, and has not applied term %d yet".formatted(view.term()))
+        : Optional.empty();
   }
 
   static List<String> warnings(NodeParts node) {
