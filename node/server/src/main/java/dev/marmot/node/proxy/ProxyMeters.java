@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The metrics of the proxy, and its warnings in the log. */
-final class ProxyMeters {
+public final class ProxyMeters {
   private static final Logger log = LoggerFactory.getLogger(ProxyMeters.class);
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -29,7 +29,7 @@ final class ProxyMeters {
   private final AtomicInteger connections = new AtomicInteger();
   private long warnedNanos = System.nanoTime() - WARN_NANOS;
 
-  ProxyMeters(MeterRegistry registry) {
+  public ProxyMeters(MeterRegistry registry) {
     for (String outcome : List.of("answered", "not_sent", "unknown", "disconnected")) {
       requests.put(
           outcome,

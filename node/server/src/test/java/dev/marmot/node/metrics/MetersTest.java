@@ -3,6 +3,7 @@ package dev.marmot.node.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.exec.ApplicationMeters;
+import dev.marmot.node.proxy.ProxyMeters;
 import dev.marmot.node.reference.ReferencePage;
 import dev.marmot.node.replication.Timings.Step;
 import dev.marmot.node.replication.order.ChangeSet;
@@ -112,6 +113,7 @@ class MetersTest {
   @Test
   void reference() {
     var unused = new ApplicationMeters(meters.registry());
+    var unusedProxy = new ProxyMeters(meters.registry());
     arrives(2, 1);
     Map<String, String> types =
         Pattern.compile("# TYPE (\\S+) (\\S+)")
