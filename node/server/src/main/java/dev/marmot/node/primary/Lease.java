@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.LeaseRelease;
 import dev.marmot.proto.v1.LeaseRequest;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -79,12 +80,14 @@ final class Lease {
     }
     long from = leftOut.contains(LeaseRule.COUNT_FROM_REQUEST) ? clock.getAsLong() : asked.at();
     grants.merge(member, from + millis, Math::max);
-    voters.stream()
-        .map(voter -> grants.getOrDefault(voter, 0L))
-        .sorted(Comparator.reverseOrder())
-        .skip(voters.size() / 2)
-        .findFirst()
-        .ifPresent(end -> expiry = Math.max(expiry, end));
+    List<Long> ends = new ArrayList<>();
+    for (int voter : voters) {
+      ends.add(grants.getOrDefault(voter, 0L));
+    }
+    ends.sort(Comparator.reverseOrder());
+    if (!ends.isEmpty()) {
+      expiry = Math.max(expiry, ends.get(ends.size() / 2));
+    }
   }
 
   /** Gives all grants up, at once; the result tells the voters. */
