@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -194,6 +195,7 @@ final class Handshake {
   private Wire secure(Socket layered) throws IOException {
     SSLSocket tls = (SSLSocket) layered;
     tls.setEnabledProtocols(new String[] {"TLSv1.3"});
+    tls.setEnabledCipherSuites(chaChaFirst(tls.getEnabledCipherSuites()));
     tls.setNeedClientAuth(true);
     tls.startHandshake();
     chain =
@@ -201,6 +203,16 @@ final class Handshake {
             .map(X509Certificate.class::cast)
             .toArray(X509Certificate[]::new);
     return new Wire(socket, tls.getInputStream(), tls.getOutputStream());
+  }
+
+  /**
+   * The launcher turns off Java's optimizing compiler, without which AES has no hardware support
+   * and is several times slower.
+   */
+  private static String[] chaChaFirst(String[] suites) {
+    return Stream.of(suites)
+        .sorted(Comparator.comparing(suite -> !suite.contains("CHACHA20")))
+        .toArray(String[]::new);
   }
 
   /** A connection lasts for months; what it began with may expire, or be withdrawn. */
