@@ -30,6 +30,7 @@ COMPARISONS = 5
 class Plan:
     """What to run. bypass: clients talk to the application directly, so writes must get lost."""
     faults: list[str]
+    minutes: float
     witness: bool
     bypass: bool
     packages: Path
@@ -45,7 +46,7 @@ class Failover:
 
 @dataclass
 class Result:
-    """rolled_back: rows that deposed primaries kept in their conflict logs."""
+    """rolled_back: rows of deposed primaries in the conflict log, which every server has."""
     failovers: list[Failover] = field(default_factory=list)
     acknowledged: int = 0
     failed: int = 0
@@ -66,6 +67,7 @@ class Campaign:
 
     def run(self) -> Result:
         """Needs a network from `network.isolate`."""
+        end = time.monotonic() + 60 * self.plan.minutes
         self._furnish()
         with contextlib.ExitStack() as stack:
             for node in self.nodes:
@@ -73,10 +75,12 @@ class Campaign:
             try:
                 Cluster(self.nodes).start(LIMIT)
                 with self.load:
-                    for fault in self.plan.faults:
-                        self._await_service()
-                        self._fail_over(fault)
                     self._await_service()
+                    for fault in self.plan.faults:
+                        self._fail_over(fault)
+                        self._await_service()
+                        if time.monotonic() > end:
+                            break
                 self._judge(self.load.acknowledged())
             except (RuntimeError, OSError, sqlite3.Error) as e:
                 self.result.problems.append(f"{type(e).__name__}: {e}")
@@ -91,7 +95,7 @@ class Campaign:
         copy = self._copy(first, "first")
         with running(copy):
             self.workload.seed(copy)
-        introduce(self.nodes)
+        introduce(self.nodes, "--shards=1")  # each Raft log adds to the time of a start
         secret, preloaded = os.urandom(24).hex(), power.library(str(self.home))
         for machine in self.machines:
             with contextlib.closing(contents.connect(str(first))) as db, contextlib.closing(machine.connect()) as own:
@@ -105,15 +109,16 @@ class Campaign:
         return self.workload.driver(
             Site(database, self.home / name, self.home / "shared", self.plan.packages, APPLICATION_PORTS))
 
-    def _await(self, condition: Callable[[], object], what: str) -> None:
-        wait(lambda: failures(self.nodes) or condition(), what, LIMIT)
+    def _await(self, condition: Callable[[], object], what: str, pause: float = 0.05) -> None:
+        wait(lambda: failures(self.nodes) or condition(), what, LIMIT, pause)
         if ended := failures(self.nodes):
             raise RuntimeError("; ".join(ended))
 
     def _await_service(self) -> None:
         """Until a deposed primary has rolled back, every node is ready and every proxy has acknowledged a write."""
-        self._await(lambda: all(machine.barrier(5) for machine in self.machines), "every server to catch up")
-        Cluster(self.nodes).await_ready(limit=LIMIT)
+        self._await(lambda: all(machine.barrier(5) for machine in self.machines), "every server to catch up", 0.3)
+        self._await(lambda: all(node.ready() for node in self.nodes), "every node to be ready")
+        self.load.busy = True
         since, wanted = time.monotonic(), 1 if self.plan.bypass else len(self.machines)
         self._await(lambda: len(self.load.served(since)) >= wanted, "every proxy to acknowledge a write")
 
@@ -127,8 +132,7 @@ class Campaign:
         return found[0]
 
     def _fail_over(self, fault: str) -> None:
-        self.load.pause = load.BUSY
-        time.sleep(load.CALM + self.chance.uniform(0.1, 0.5))
+        time.sleep(self.chance.uniform(0.1, 0.5))
         victim = self._primary(self.machines)
         others = [machine for machine in self.machines if machine is not victim]
         self.load.note(f"{fault} of {victim.name}")
@@ -142,7 +146,7 @@ class Campaign:
         self.load.note(f"{successor.name} is the primary")
         self._await(lambda: self.load.served(elected) - {victim.number}, f"a write after {fault} of {victim.name}")
         self.result.failovers.append(Failover(fault, elected - begun, time.monotonic() - begun))
-        self.load.pause = load.CALM
+        self.load.busy = False  # leaves the CPU to the node that returns
         self.load.note(f"{victim.name} returns")
         victim.recover(fault)
 
@@ -163,7 +167,7 @@ class Campaign:
             if (damage := integrity(machine.db)) != "ok":
                 found.append(f"the file is damaged: {damage}")
             reasons = [entry["reason"] for entry in machine.conflicts()]
-            self.result.rolled_back += reasons.count("ROLLED_BACK")
+            self.result.rolled_back = max(self.result.rolled_back, reasons.count("ROLLED_BACK"))
             found += [f"the conflict log has the reason {reason}" for reason in set(reasons) - {"ROLLED_BACK"}]
             problems += [f"{machine.name}: {line}" for line in found]
         problems += failures(self.nodes)

@@ -11,7 +11,9 @@ from ..compatibility.client import Refused
 from .judge import Write
 from .workload import USERS, Entrance, Workload
 
-BUSY, CALM = 0.02, 0.4  # seconds between the requests of a client
+TICK = 0.02  # seconds between the requests of a busy client
+CALM = 1.5  # and of a calm one
+AFTER_FAILURE = 0.2
 
 
 @dataclass(frozen=True)
@@ -28,7 +30,7 @@ class Load:
     def __init__(self, workload: Workload, entrances: list[Entrance], log: Path) -> None:
         self.workload, self.entrances, self.log = workload, entrances, log
         self.attempts: list[Attempt] = []
-        self.pause = CALM
+        self.busy = False
         self._stop = threading.Event()
         self._pool = ThreadPoolExecutor(len(entrances))
         self._clients: list[Future[None]] = []
@@ -56,10 +58,18 @@ class Load:
         with open(self.log, "a", encoding="utf-8") as log:
             log.write(f"{time.strftime('%T')}.{int(time.time() * 1000) % 1000:03} {text}\n")
 
+    def _pause(self) -> bool:
+        """Whether the client goes on."""
+        end = time.monotonic() + CALM
+        while not self._stop.wait(TICK):
+            if self.busy or time.monotonic() > end:
+                return True
+        return False
+
     def _run(self, entrance: Entrance, user: str) -> None:
         number = entrance.node.number
         for count in itertools.count():
-            if self._stop.wait(self.pause):
+            if not self._pause():
                 return
             try:
                 for write in self.workload.write(entrance, f"{user}-{count}", user):
@@ -68,4 +78,4 @@ class Load:
             except (Refused, OSError, http.client.HTTPException) as e:
                 self.attempts.append(Attempt(number, time.monotonic(), None))
                 self.note(f"node {number} failed {user}-{count}: {repr(e)[:300]}")
-                self._stop.wait(CALM / 2)
+                self._stop.wait(AFTER_FAILURE)

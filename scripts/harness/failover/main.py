@@ -1,6 +1,6 @@
 """The command scripts/check-failover."""
 import argparse
-import itertools
+import math
 import random
 import statistics
 import sys
@@ -32,6 +32,8 @@ Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea. Exit cod
     parser.add_argument("--fault", action="append", metavar="NAME", choices=FAULTS,
                         help="use this fault; can be repeated (all: %(choices)s)")
     parser.add_argument("--failovers", type=int, default=4, metavar="N", help="for each application (%(default)s)")
+    parser.add_argument("--minutes", type=float, default=math.inf,
+                        help="begin no further failover of an application after this time")
     parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30),
                         help="chooses the order and the moments of the faults, and what a power cut loses")
@@ -73,11 +75,11 @@ def main() -> None:
         failed = []
         for name in names:
             chance = random.Random(f"{chosen.seed} {name}")
-            faults = list(itertools.islice(itertools.cycle(chosen.fault or FAULTS), chosen.failovers))
-            chance.shuffle(faults)
+            kinds = chosen.fault or FAULTS
+            faults = [fault for _ in range(chosen.failovers) for fault in chance.sample(kinds, len(kinds))]
             folder = Path(home, name)
             folder.mkdir()
-            plan = Plan(faults, chosen.witness, chosen.bypass_proxy, packages)
+            plan = Plan(faults[:chosen.failovers], chosen.minutes, chosen.witness, chosen.bypass_proxy, packages)
             result = Campaign(WORKLOADS[name], plan, folder, chance).run()
             print_result(name, result)
             print_problems(result.problems, str(folder))
