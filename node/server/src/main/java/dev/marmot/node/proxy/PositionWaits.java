@@ -3,8 +3,7 @@ package dev.marmot.node.proxy;
 import dev.marmot.node.primary.WriteAccess;
 import io.vertx.core.Future;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.IdentityHashMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -14,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 final class PositionWaits {
   private final ProxyLoop loop;
   private final WriteAccess access;
-  private final Map<CompletableFuture<Void>, Long> waiting = new HashMap<>();
+  private final IdentityHashMap<CompletableFuture<Void>, Long> waiting = new IdentityHashMap<>();
   private long known = -1;
   private boolean watching;
 

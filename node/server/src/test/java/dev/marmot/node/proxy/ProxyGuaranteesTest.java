@@ -203,9 +203,9 @@ class ProxyGuaranteesTest {
       route.primary().peers.close();
       assertThat(inFlight.head()).contains("503", "Marmot-Outcome: unknown");
     }
-    assertThat(route.entry().isLeftAlone() && route.entry().isLeftAlone())
-        .as("a silence of 120 ms")
-        .isTrue();
+    // Together these take 120 ms, after which the standby probes the primary before it sends.
+    assertThat(route.entry().isLeftAlone()).isTrue();
+    assertThat(route.primary().isLeftAlone()).isTrue();
     HttpSocket fresh = route.entry().request(POST);
     assertThat(fresh.isQuiet()).isTrue();
     route.entry().access.become(WriterRole.PRIMARY, 2, true);
