@@ -39,18 +39,20 @@ class SupervisorTest {
 
   private static final String FAILING = "echo $$ >>starts; exit 7";
 
-  @TempDir Path folder;
+  @TempDir Path folder = Path.of("");
   private final ScriptedAccess access = new ScriptedAccess();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final ApplicationMeters meters = new ApplicationMeters(registry);
-  private Supervisor supervisor;
+
+  /** Replaced by each test that runs an application. */
+  private Supervisor supervisor =
+      new Supervisor(
+          command("true", Duration.ZERO), new ScriptedAccess(), ScriptedAccess.LEASE, meters);
 
   @AfterEach
   void close() {
     access.become(WriterRole.STANDBY, 0, false);
-    if (supervisor != null) {
-      supervisor.close();
-    }
+    supervisor.close();
   }
 
   @Test
