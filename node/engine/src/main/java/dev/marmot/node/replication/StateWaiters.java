@@ -23,6 +23,10 @@ final class StateWaiters {
 
   /** Completes with the first state that fulfils the condition, at once if it does already. */
   CompletableFuture<ReplicaState> when(Predicate<ReplicaState> condition) {
+    ReplicaState now = state.get();
+    if (condition.test(now)) {
+      return CompletableFuture.completedFuture(now);
+    }
     Waiter waiter =
         new Waiter(
             condition,

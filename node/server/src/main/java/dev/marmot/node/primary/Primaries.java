@@ -17,7 +17,6 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -152,7 +151,8 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     return CompletableFuture.runAsync(() -> run(order), jobs)
         .handle(
             (done, failure) -> {
-              PrimaryOrderReply.Builder reply = PrimaryOrderReply.newBuilder();
+              PrimaryOrderReply.Builder reply =
+                  PrimaryOrderReply.newBuilder().setTerm(voter.known().term());
               if (failure != null) {
                 ControlException fault = Faults.of(failure);
                 reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());
@@ -195,7 +195,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     }
     return writers
         .order(primary, PrimaryOrder.newBuilder().setMoveTo(to).build(), Handover.LONGEST)
-        .thenCompose(done -> settled());
+        .thenCompose(this::settled);
   }
 
   /** Has a node hand over before it is removed, if it is the primary and another can take over. */
@@ -208,8 +208,10 @@ public final class Primaries implements WriteAccess, AutoCloseable {
         .thenCompose(
             all ->
                 all.getOrDefault(node, Candidate.getDefaultInstance()).getServing()
-                    ? writers.order(
-                        node, PrimaryOrder.newBuilder().setMoveTo(0).build(), Handover.LONGEST)
+                    ? writers
+                        .order(
+                            node, PrimaryOrder.newBuilder().setMoveTo(0).build(), Handover.LONGEST)
+                        .thenAccept(term -> {})
                     : CompletableFuture.completedFuture(null));
   }
 
@@ -228,7 +230,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
                     coordinator(all),
                     PrimaryOrder.newBuilder().setChoice(choice).build(),
                     Handover.LONGEST))
-        .thenCompose(done -> settled());
+        .thenCompose(this::settled);
   }
 
   private int coordinator(SortedMap<Integer, Candidate> all) {
@@ -246,21 +248,19 @@ public final class Primaries implements WriteAccess, AutoCloseable {
             .getKey();
   }
 
-  /** Completes when the nodes that answer show the newest term in their files. */
-  private CompletableFuture<Void> settled() {
+  /** Completes when the nodes that answer show this term or a later one in their files. */
+  private CompletableFuture<Void> settled(long term) {
     return CompletableFuture.runAsync(
         () ->
             Handover.await(
-                () -> {
-                  Collection<Candidate> all = handover.survey().join().values();
-                  long newest = all.stream().mapToLong(Candidate::getTerm).max().orElse(0);
-                  return all.stream()
-                      .allMatch(
-                          one ->
-                              !one.getObstacle().isEmpty()
-                                  || one.getLagging()
-                                  || one.getTerm() == newest);
-                },
+                () ->
+                    view().term() >= term
+                        && handover.survey().join().values().stream()
+                            .allMatch(
+                                one ->
+                                    !one.getObstacle().isEmpty()
+                                        || one.getLagging()
+                                        || one.getTerm() >= term),
                 "a node has not applied the new term"),
         jobs);
   }

@@ -104,8 +104,8 @@ final class WriterSwitch {
         "another node cannot end its writes");
   }
 
-  /** Has a node take a step, and fails as that step does. */
-  CompletableFuture<Void> order(int node, PrimaryOrder order, Duration limit) {
+  /** Has a node take a step, and fails as that step does. Completes with its newest term. */
+  CompletableFuture<Long> order(int node, PrimaryOrder order, Duration limit) {
     return LeaseCalls.ORDER
         .call(raft.to(new NodeId(node)), order, limit)
         .handle(
@@ -119,7 +119,7 @@ final class WriterSwitch {
               } else if (!reply.getError().isEmpty()) {
                 throw new ControlException(Kind.valueOf(reply.getKind()), reply.getError());
               }
-              return null;
+              return reply.getTerm();
             });
   }
 

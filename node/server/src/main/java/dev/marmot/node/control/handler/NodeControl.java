@@ -18,6 +18,8 @@ import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.proto.v1.RemoveReply;
+import dev.marmot.proto.v1.RemoveRequest;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;
 import io.grpc.MethodDescriptor;
@@ -28,6 +30,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Who in a running node answers which call of its operators. Thread-safe. */
 public final class NodeControl implements ControlPlane {
@@ -60,24 +64,14 @@ public final class NodeControl implements ControlPlane {
     this.summaries = new SummaryHandler(node, health, meters);
     this.status = new StatusHandler(node, health, schema, summaries);
     this.shards = new ShardsHandler(node.config().self(), node.raft(), node::applied);
-    RemoveHandler remove =
-        new RemoveHandler(
-            node.config().self(),
-            node.raft(),
-            node.replicator()::state,
-            node.replicator()::reached,
-            this::obstacle);
+
     PositionHandler positions =
         new PositionHandler(node.config().self().value(), node.replicator());
     ConflictsHandler conflicts = new ConflictsHandler(node.store());
     RemovalsHandler removals = new RemovalsHandler(node);
-    PrimaryHandler primary = new PrimaryHandler(node);
     this.handlers =
-        feed.handlers()
-            .on(ControlGrpc.getPrimaryMethod(), primary::show)
-            .on(ControlGrpc.getMovePrimaryMethod(), primary::move)
-            .on(ControlGrpc.getKeepUnsentMethod(), primary::keepUnsent)
-            .on(ControlGrpc.getSetWritersMethod(), primary::set)
+        new PrimaryHandler(node)
+            .addTo(feed.handlers())
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .on(ControlGrpc.getBarrierMethod(), new BarrierHandler(barrier)::pass)
             .on(ControlGrpc.getPositionMethod(), positions::position)
@@ -102,12 +96,7 @@ public final class NodeControl implements ControlPlane {
             .on(ControlGrpc.getMoveMethod(), shards::move)
             .on(ControlGrpc.getDrainMethod(), shards::drain)
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
-            .on(
-                ControlGrpc.getRemoveMethod(),
-                request ->
-                    node.primaries()
-                        .vacate(request.getNode())
-                        .thenCompose(done -> remove.remove(request)))
+            .on(ControlGrpc.getRemoveMethod(), removal(node, this::obstacle))
             .on(
                 ControlGrpc.getSetVotingMethod(),
                 new VotingHandler(node.config().self(), node.raft(), node.peers())::set)
@@ -173,5 +162,19 @@ public final class NodeControl implements ControlPlane {
   private Optional<String> obstacle() {
     boolean replicating = node.replicator().progress().map(Progress::ready).orElse(false);
     return replicating ? Optional.empty() : Optional.of(String.join("; ", health.reasons()));
+  }
+
+  /** The primary hands over before it is removed. */
+  private static Function<RemoveRequest, CompletionStage<RemoveReply>> removal(
+      NodeParts node, Supplier<Optional<String>> obstacle) {
+    RemoveHandler remove =
+        new RemoveHandler(
+            node.config().self(),
+            node.raft(),
+            node.replicator()::state,
+            node.replicator()::reached,
+            obstacle);
+    return request ->
+        node.primaries().vacate(request.getNode()).thenCompose(done -> remove.remove(request));
   }
 }

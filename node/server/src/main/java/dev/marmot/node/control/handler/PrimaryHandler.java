@@ -1,8 +1,10 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.apply.Fencing;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.MovePrimaryRequest;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
@@ -154,5 +156,13 @@ record PrimaryHandler(NodeParts node) {
             commits.rows(),
             commits.schemaChanges().size(),
             commits.copy().map(copy -> " and the copy " + copy).orElse(""));
+  }
+
+  CallHandlers addTo(CallHandlers handlers) {
+    return handlers
+        .on(ControlGrpc.getPrimaryMethod(), this::show)
+        .on(ControlGrpc.getMovePrimaryMethod(), this::move)
+        .on(ControlGrpc.getKeepUnsentMethod(), this::keepUnsent)
+        .on(ControlGrpc.getSetWritersMethod(), this::set);
   }
 }
