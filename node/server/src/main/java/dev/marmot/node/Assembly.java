@@ -8,6 +8,7 @@ import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
@@ -78,6 +79,7 @@ final class Assembly {
   private final Parts parts;
   private final LongWork work = new LongWork();
   private final ProxyAssembly proxy;
+  private final HistoryRecorder history;
   private final Consumer<Throwable> failed;
 
   /**
@@ -91,6 +93,7 @@ final class Assembly {
     this.self = config.self();
     this.parts = parts;
     this.proxy = new ProxyAssembly(config);
+    this.history = new HistoryRecorder(self);
     this.failed = failed;
   }
 
@@ -196,7 +199,8 @@ final class Assembly {
                 opened.feed(),
                 reset(directory, node, recovery),
                 meters,
-                work));
+                work,
+                history));
     node.peers().start(new Misfits(health::everReady, health::warn, failed));
     List<Runnable> later =
         List.of(
@@ -218,6 +222,7 @@ final class Assembly {
             });
     admission.ifPresent(Admission::start);
     health.start();
+    parts.add(history).start(control::members);
     parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
     meters.beforePush(control::metrics);
     proxy.start(node, meters, parts);
@@ -226,7 +231,7 @@ final class Assembly {
 
   private Meters meters(Replicator replicator, LateParts late) {
     Meters meters = parts.add(new Meters(self.value(), config.database(), config.otlp()));
-    replicator.timings(meters);
+    replicator.timings(history.counting(meters));
     var unused = late.peers().thenAccept(peers -> meters.clocks(peers::clockAheadMillis));
     return meters;
   }

@@ -8,6 +8,7 @@ import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.discovery.RollCall;
 import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerCalls;
@@ -107,7 +108,9 @@ final class WitnessAssembly {
     peers.start(new Misfits(status::everReady, status::warn, failed));
     var unused = parts.add(new Rediscovery(config, raft, peers));
     Meters meters = parts.add(new Meters(self.value(), config.database(), config.otlp()));
-    WitnessControl control = new WitnessControl(config, raft, status, meters);
+    HistoryRecorder history = parts.add(new HistoryRecorder(self));
+    history.start(status::members);
+    WitnessControl control = new WitnessControl(config, raft, status, meters, history);
     meters.beforePush(control::metrics);
     return control;
   }

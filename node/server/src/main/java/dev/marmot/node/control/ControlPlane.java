@@ -28,6 +28,11 @@ public interface ControlPlane {
     return false;
   }
 
+  /** Whether an application may use the file, with or without a quorum. */
+  default boolean isUsable() {
+    return false;
+  }
+
   /** The measurements of this node, in the text format of Prometheus. It may read the file. */
   String metrics();
 

@@ -67,6 +67,11 @@ final class HttpApi {
             HttpMethod.GET,
             (request, calls) -> calls.onPool(ControlPlane::isPrimary).thenApply(HttpApi::primary)));
     routes.put(
+        "/usable",
+        new Route(
+            HttpMethod.GET,
+            (request, calls) -> calls.onPool(ControlPlane::isUsable).thenApply(HttpApi::usable)));
+    routes.put(
         "/metrics",
         new Route(
             HttpMethod.GET,
@@ -141,6 +146,7 @@ final class HttpApi {
     return path.equals("/healthz")
         || path.equals("/readyz")
         || path.equals("/primary")
+        || path.equals("/usable")
         || Page.isOpen(path);
   }
 
@@ -199,6 +205,10 @@ final class HttpApi {
 
   private static Reply primary(boolean serving) {
     return Reply.of(serving ? 200 : 503, new JsonObject().put("primary", serving));
+  }
+
+  private static Reply usable(boolean usable) {
+    return Reply.of(usable ? 200 : 503, new JsonObject().put("usable", usable));
   }
 
   private static Reply ready(Readiness readiness) {

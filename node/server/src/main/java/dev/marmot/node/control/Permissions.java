@@ -16,6 +16,7 @@ final class Permissions {
           "Position",
           "Wait",
           "Events",
+          "History",
           "Shards",
           "Primary",
           "SchemaChanges",

@@ -164,6 +164,12 @@ public final class Starting implements ControlPlane {
   }
 
   @Override
+  public boolean isUsable() {
+    ControlPlane now = node;
+    return now != null && now.isUsable();
+  }
+
+  @Override
   public boolean alive() {
     ControlPlane now = node;
     return now == null || now.alive();

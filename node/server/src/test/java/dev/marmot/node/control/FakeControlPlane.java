@@ -13,6 +13,7 @@ import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.HeldReply;
 import dev.marmot.proto.v1.HeldRequest;
+import dev.marmot.proto.v1.HistoryReply;
 import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.RetryReply;
@@ -52,6 +53,7 @@ public final class FakeControlPlane implements ControlPlane {
   public final List<NotSentRow> notSent = new CopyOnWriteArrayList<>();
   public volatile RetryReply retried = RetryReply.getDefaultInstance();
   public volatile int askedLimit;
+  public volatile HistoryReply history = HistoryReply.getDefaultInstance();
 
   /** Called at each look at the conflicts. */
   public volatile Runnable onConflicts = () -> {};
@@ -62,6 +64,7 @@ public final class FakeControlPlane implements ControlPlane {
           .addTo(new CallHandlers())
           .atOnce(ControlGrpc.getStatusMethod(), request -> status)
           .on(ControlGrpc.getBarrierMethod(), this::barrier)
+          .atOnce(ControlGrpc.getHistoryMethod(), request -> history)
           .atOnce(ControlGrpc.getConflictsMethod(), this::conflicts)
           .atOnce(ControlGrpc.getHeldMethod(), this::held)
           .atOnce(ControlGrpc.getRetryMethod(), request -> retried)

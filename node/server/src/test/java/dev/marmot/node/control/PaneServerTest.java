@@ -299,6 +299,7 @@ class PaneServerTest {
     assertThat(send("GET", "/api/v1/status", "Authorization", "s3cret").statusCode())
         .isEqualTo(200);
     assertThat(send("GET", "/nothing").statusCode()).isEqualTo(401);
+    assertThat(send("GET", "/usable").body()).contains("\"usable\" : false");
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.primary.Primaries;
@@ -17,6 +18,7 @@ import dev.marmot.node.start.Starting;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.RemoveReply;
 import dev.marmot.proto.v1.RemoveRequest;
@@ -53,7 +55,8 @@ public final class NodeControl implements ControlPlane {
       Feed feed,
       Reset reset,
       Meters meters,
-      LongWork work) {
+      LongWork work,
+      HistoryRecorder history) {
     this.node = node;
     this.feed = feed;
     this.meters = meters;
@@ -77,6 +80,7 @@ public final class NodeControl implements ControlPlane {
             .on(ControlGrpc.getPositionMethod(), positions::position)
             .on(ControlGrpc.getWaitMethod(), positions::await)
             .atOnce(ControlGrpc.getEventsMethod(), EventsHandler::page)
+            .atOnce(ControlGrpc.getHistoryMethod(), history::history)
             .atOnce(ControlGrpc.getConfigMethod(), status::config)
             .atOnce(ControlGrpc.getWorkMethod(), work::list)
             .atOnce(ControlGrpc.getCancelWorkMethod(), work::cancel)
@@ -125,6 +129,22 @@ public final class NodeControl implements ControlPlane {
   /** What this node tells the others of itself. */
   public NodeSummary summary() {
     return summaries.summary();
+  }
+
+  /** Completes when the commits of this node so far are in the order log. */
+  public CompletionStage<Long> flush() {
+    return node.replicator().flush();
+  }
+
+  /** The members as the status lists them. */
+  public List<MemberStatus> members() {
+    long position = node.replicator().state().position();
+    return MemberStatuses.of(node.config().self(), node.raft(), node.peers(), position, summary());
+  }
+
+  @Override
+  public boolean isUsable() {
+    return node.primaries().view().readable();
   }
 
   @Override

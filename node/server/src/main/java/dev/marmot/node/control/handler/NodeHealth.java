@@ -270,7 +270,12 @@ public final class NodeHealth implements AutoCloseable {
 
   /** Warnings of single events. */
   List<String> noted() {
-    return List.copyOf(warnings);
+    List<String> all = new ArrayList<>(warnings);
+    replicator.unreadable().ifPresent(all::add);
+    replicator
+        .mismatch()
+        .ifPresent(e -> all.add(e.getMessage() + "; the table is taken from that node"));
+    return all;
   }
 
   long uptimeNanos() {

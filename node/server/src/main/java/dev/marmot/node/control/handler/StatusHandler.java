@@ -50,13 +50,6 @@ record StatusHandler(
         .setChangeSetsInFlight(replicator.progress().map(Progress::inFlight).orElse(0))
         .setLastError(replicator.error().orElse(""))
         .addAllWarnings(health.noted())
-        .addAllWarnings(replicator.unreadable().stream().toList())
-        .addAllWarnings(
-            replicator
-                .mismatch()
-                .map(e -> e.getMessage() + "; the table is taken from that node")
-                .stream()
-                .toList())
         .setAppliedChangeSets(replicator.counts().changeSets())
         .setAppliedRows(replicator.appliedRows())
         .setCatchingUp(health.catchingUp())

@@ -8,8 +8,10 @@ import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** What this node tells the others of itself. Thread-safe. */
 final class SummaryHandler {
@@ -19,12 +21,17 @@ final class SummaryHandler {
   /** For the size of the raft logs, the folder of each is read. */
   private static final long FRESH_SIZE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private static final int MAX_WARNINGS = 20;
+  private static final int MAX_WARNING_LENGTH = 1_000;
+
   private final NodeParts node;
   private final NodeHealth health;
   private final Meters meters;
   private NodeSummary newest = NodeSummary.getDefaultInstance();
   private long madeNanos;
   private long measuredNanos;
+  private List<String> fileWarnings = List.of();
+  private long fileReadNanos = System.nanoTime() - FRESH_SIZE_NANOS;
 
   SummaryHandler(NodeParts node, NodeHealth health, Meters meters) {
     this.node = node;
@@ -49,6 +56,31 @@ final class SummaryHandler {
     return node.raft().status().stream().map(LogStatus::log).mapToLong(node.raft()::bytes).sum();
   }
 
+  /** These take several queries, so they are refreshed as seldom as the sizes. */
+  private List<String> fileWarnings(long now) {
+    if (now - fileReadNanos >= FRESH_SIZE_NANOS) {
+      fileWarnings = node.store().warnings();
+      fileReadNanos = now;
+    }
+    return fileWarnings;
+  }
+
+  /** Bounds what travels to every member each second. */
+  static List<String> abridged(List<String> warnings) {
+    List<String> kept = new ArrayList<>();
+    for (String warning : warnings.subList(0, Math.min(warnings.size(), MAX_WARNINGS))) {
+      kept.add(
+          warning.length() > MAX_WARNING_LENGTH
+              ? warning.substring(0, MAX_WARNING_LENGTH) + "..."
+              : warning);
+    }
+    if (warnings.size() > MAX_WARNINGS) {
+      kept.add(
+          "%d more; run `marmot status` on that node".formatted(warnings.size() - MAX_WARNINGS));
+    }
+    return kept;
+  }
+
   private NodeSummary make(long now) {
     Path database = node.config().database();
     Path wal = database.resolveSibling(database.getFileName() + "-wal");
@@ -57,6 +89,8 @@ final class SummaryHandler {
             .setState(health.state().name())
             .setVersion(Version.current())
             .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(health.uptimeNanos()))
+            .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(health.uptimeNanos()))
+            .setRole(node.primaries().view().role().name())
             .setCapturedRows(meters.capturedRows())
             .setAppliedRows(node.replicator().appliedRows())
             .setDelayMedianMillis(meters.recentDelay(0.5))
@@ -73,9 +107,15 @@ final class SummaryHandler {
           .setPendingChanges(store.pendingChanges(node.replicator().state().newestOwnSeq()))
           .setConflicts(counts.conflicts())
           .setHeldRows(counts.held());
+      List<String> standing = health.standing();
       if (reasons.isEmpty()) {
-        health.standing().stream().findFirst().ifPresent(summary::setProblem);
+        standing.stream().findFirst().ifPresent(summary::setProblem);
       }
+      summary.addAllWarnings(
+          abridged(
+              Stream.of(standing, fileWarnings(now), health.noted())
+                  .flatMap(List::stream)
+                  .toList()));
     } catch (FileInDoubtException e) {
       summary.setProblem(String.valueOf(e.getMessage()));
     }

@@ -6,6 +6,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.primary.PrimarySurvey;
 import dev.marmot.proto.v1.ChangesRequest;
@@ -30,7 +31,12 @@ public final class WitnessControl implements ControlPlane {
   private final Meters meters;
   private final CallHandlers handlers;
 
-  public WitnessControl(NodeConfig config, RaftNode raft, WitnessStatus status, Meters meters) {
+  public WitnessControl(
+      NodeConfig config,
+      RaftNode raft,
+      WitnessStatus status,
+      Meters meters,
+      HistoryRecorder history) {
     this.self = config.self();
     this.status = status;
     this.meters = meters;
@@ -39,6 +45,7 @@ public final class WitnessControl implements ControlPlane {
         new CallHandlers()
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .atOnce(ControlGrpc.getEventsMethod(), EventsHandler::page)
+            .atOnce(ControlGrpc.getHistoryMethod(), history::history)
             .atOnce(ControlGrpc.getConfigMethod(), request -> StatusHandler.options(config))
             .atOnce(ControlGrpc.getWorkMethod(), request -> WorkReply.getDefaultInstance())
             .atOnce(ControlGrpc.getThreadsMethod(), EventsHandler::threads)
@@ -81,6 +88,12 @@ public final class WitnessControl implements ControlPlane {
   /** A failure of the raft logs ends the process. */
   @Override
   public boolean alive() {
+    return true;
+  }
+
+  /** It has no file that could be unusable. */
+  @Override
+  public boolean isUsable() {
     return true;
   }
 

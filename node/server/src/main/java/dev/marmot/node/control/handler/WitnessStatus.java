@@ -5,6 +5,7 @@ import dev.marmot.node.control.Readiness;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.witness.WitnessRetention;
+import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.StatusReply;
@@ -128,11 +129,17 @@ public final class WitnessStatus {
         .setVersion(Version.current())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNanos))
         .setRaftBytes(retention.bytes())
+        .addAllWarnings(SummaryHandler.abridged(readiness.warnings()))
         .setProblem(
             Stream.concat(readiness.reasons().stream(), readiness.warnings().stream())
                 .findFirst()
                 .orElse(""))
         .build();
+  }
+
+  /** The members as the status lists them. */
+  public List<MemberStatus> members() {
+    return MemberStatuses.of(config.self(), raft, peers, position(), summary());
   }
 
   /** The position of a witness is the commit index of its order log. */
