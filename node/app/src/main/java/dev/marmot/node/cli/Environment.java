@@ -5,6 +5,7 @@ import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.control.ClientTls;
 import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.KeyedCertificate;
+import dev.marmot.node.trust.SystemAuthorities;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ record Environment(
 
   /** Throws {@link IllegalArgumentException} when a file cannot be used. */
   ClientTls clientTls() {
+    SystemAuthorities.install(variables);
     return new ClientTls(
         variable("MARMOT_PANE_CA").map(file -> Authorities.watch(Path.of(file)).get()),
         variable("MARMOT_CLIENT_CERT")

@@ -11,6 +11,7 @@ import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.start.Starting;
 import dev.marmot.node.start.Version;
+import dev.marmot.node.trust.SystemAuthorities;
 import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
@@ -51,6 +52,7 @@ final class RunCommand implements Callable<Integer> {
       values.remove(ExecConfig.OPTION);
     }
     LogSetup.beforeFirstLine(values);
+    SystemAuthorities.install(environment.variables());
     NodeConfig config = NodeConfigLoader.load(values, environment.variables());
     LogSetup.checked(values);
     Hangup.onSignal(() -> reload(config, settings(options).values()));
