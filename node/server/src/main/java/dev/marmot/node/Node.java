@@ -4,17 +4,22 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.discovery.Discovery;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.start.FromStore;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DrainRequest;
+import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseLock;
 import dev.marmot.sqlite.db.Extensions;
+import dev.marmot.sqlite.db.Ownership;
+import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.hooks.Cleanup;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -23,6 +28,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +37,7 @@ public final class Node implements RunningNode {
   private static final Logger log = LoggerFactory.getLogger(Node.class);
 
   private static final long HAND_OVER_MILLIS = 2_000;
+  private static final long LAST_COMMITS_MILLIS = 5_000;
 
   private final Parts parts = new Parts();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -45,6 +52,7 @@ public final class Node implements RunningNode {
       Extensions.add(config.replication().extensions());
       NodeConfig found = Discovery.resolve(config, progress);
       new FromStore(found, progress).restore();
+      createDatabase(found);
       control =
           found.witness()
               ? new WitnessAssembly(found, parts, this::fail).assemble(progress)
@@ -70,6 +78,23 @@ public final class Node implements RunningNode {
       return new Node(config, progress);
     } catch (IOException e) {
       throw new IllegalStateException(cannotStart(config.self(), e), e);
+    }
+  }
+
+  /**
+   * For {@code --create-db}. A member or a node that joins downloads its file instead, and a
+   * journal without its database may hold rows that SQLite would discard.
+   */
+  private static void createDatabase(NodeConfig config) throws IOException {
+    if (config.availability().membership().createsDatabase()
+        && !config.witness()
+        && config.raft().join().isEmpty()
+        && !NodeDirectory.hasIdentity(config.raft().directory())
+        && Stream.of("", "-wal", "-journal")
+            .noneMatch(suffix -> Files.exists(Path.of(config.database() + suffix)))) {
+      Ownership.check(config.database());
+      Ownership.assignNew(PrivateFiles.create(config.database()));
+      log.atInfo().addKeyValue("database", config.database()).log("empty database created");
     }
   }
 
@@ -124,10 +149,30 @@ public final class Node implements RunningNode {
   public synchronized void close() {
     if (!ended.isDone()) {
       primaries.ifPresent(Primaries::leave);
+      sendLastCommits();
       handOver();
     }
     parts.close();
     ended.complete(null);
+  }
+
+  /**
+   * An application that stops before its node leaves commits that would wait for the next start.
+   */
+  private void sendLastCommits() {
+    try {
+      if (control instanceof NodeControl server && server.readiness().ready()) {
+        var unused =
+            server.flush().toCompletableFuture().get(LAST_COMMITS_MILLIS, TimeUnit.MILLISECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException | RuntimeException e) {
+      log.atWarn()
+          .addKeyValue("reason", Failures.reason(e))
+          .log(
+              "stopping with commits that may not be replicated; they are sent after the next start");
+    }
   }
 
   /** Spares the other nodes an election timeout. */

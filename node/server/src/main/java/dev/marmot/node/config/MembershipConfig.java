@@ -11,8 +11,10 @@ import java.util.stream.Stream;
  * @param witnessMaxBytes size of the raft logs up to which a witness keeps entries for an absent
  *     server
  * @param nonVoting it joins without a vote
+ * @param createsDatabase it founds a cluster with an empty database if there is no file
  */
-public record MembershipConfig(boolean witness, long witnessMaxBytes, boolean nonVoting) {
+public record MembershipConfig(
+    boolean witness, long witnessMaxBytes, boolean nonVoting, boolean createsDatabase) {
   private static final long DEFAULT_WITNESS_BYTES = 1L << 30;
 
   /** Options that need a database or an application. */
@@ -27,6 +29,7 @@ public record MembershipConfig(boolean witness, long witnessMaxBytes, boolean no
         "SIZE",
         "Raft log that a witness keeps for an absent server; default 1GiB.");
     NodeOptions.flag(spec, "non-voting", "With --join, become a read replica that does not vote.");
+    NodeOptions.flag(spec, "create-db", "At bootstrap, create a missing database file.");
   }
 
   static MembershipConfig read(ConfigValues values) {
@@ -34,7 +37,8 @@ public record MembershipConfig(boolean witness, long witnessMaxBytes, boolean no
         new MembershipConfig(
             values.flag("witness", false),
             values.read("witness-max-size", Sizes::parse).orElse(DEFAULT_WITNESS_BYTES),
-            values.flag("non-voting", false));
+            values.flag("non-voting", false),
+            values.flag("create-db", false));
     if (config.witness()) {
       checkWitness(values);
     }
