@@ -3,12 +3,15 @@
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
 
   <import class="ch.qos.logback.core.ConsoleAppender"/>
-  <import class="ch.qos.logback.classic.encoder.PatternLayoutEncoder"/>
+  <import class="ch.qos.logback.core.encoder.LayoutWrappingEncoder"/>
 
   <appender name="TEXT" class="ConsoleAppender">
     <target>System.err</target>
-    <encoder class="PatternLayoutEncoder">
-      <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg %kvp%n</pattern>
+    <encoder class="LayoutWrappingEncoder">
+      <charset>UTF-8</charset>
+      <layout class="dev.marmot.node.cli.LogLayout">
+        <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg %kvp%nopex</pattern>
+      </layout>
     </encoder>
   </appender>
 
@@ -16,7 +19,7 @@
 
   <appender name="JSON" class="ConsoleAppender">
     <target>System.err</target>
-    <encoder class="ch.qos.logback.classic.encoder.JsonEncoder">
+    <encoder class="dev.marmot.node.cli.LogLayout$Json">
       <withContext>false</withContext>
       <withSequenceNumber>false</withSequenceNumber>
       <withNanoseconds>false</withNanoseconds>

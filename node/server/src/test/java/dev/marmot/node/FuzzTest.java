@@ -48,14 +48,16 @@ class FuzzTest {
         InvalidConfigException.class,
         input ->
             NodeConfigLoader.load(
-                ConfigFile.read(Files.write(directory.resolve("c.yaml"), input)), Map.of()));
+                ConfigFile.read(Files.write(directory.resolve("c.yaml"), input), name -> ""),
+                Map.of()));
   }
 
   @Test
   void configurationThatHoldsItself_orIsNestedWithoutEnd_isRefused(@TempDir Path directory) {
     for (String text : List.of("exclude: &a [[*a]]", "exclude: " + "[".repeat(20_000))) {
       assertThatThrownBy(
-              () -> ConfigFile.read(Files.writeString(directory.resolve("c.yaml"), text)))
+              () ->
+                  ConfigFile.read(Files.writeString(directory.resolve("c.yaml"), text), name -> ""))
           .isInstanceOf(InvalidConfigException.class);
     }
   }

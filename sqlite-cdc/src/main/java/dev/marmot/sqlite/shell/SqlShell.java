@@ -1,38 +1,47 @@
 package dev.marmot.sqlite.shell;
 
 import dev.marmot.sqlite.db.Extensions;
-import java.io.BufferedReader;
+import dev.marmot.sqlite.db.SqliteError;
 import java.io.IOException;
-import java.io.PrintWriter;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.HexFormat;
-import java.util.StringJoiner;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.sqlite.ExtendedCommand;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.core.DB;
 
-/** Runs statements as an application would, and prints rows as sqlite3 does. One thread. */
+/** Runs statements as an application would, byte for byte. Confined to one thread. */
 public final class SqlShell implements AutoCloseable {
-  /** The body of a trigger has statements of its own. */
-  private static final Pattern TRIGGER =
-      Pattern.compile("(?is)\\s*CREATE\\s+(TEMP(ORARY)?\\s+)?TRIGGER\\b.*");
-
-  private static final Pattern TRIGGER_END = Pattern.compile("(?is).*\\bEND\\s*;\\s*");
+  private static final int LONGEST_DRIVER_COMMAND = 8192;
 
   private final Connection connection;
-  private final PrintWriter out;
+  private final DB db;
+  private final RowOutput out;
 
-  private SqlShell(Connection connection, PrintWriter out) {
+  /** Takes the results. */
+  public interface RowOutput {
+    /** Text is as it is stored, a blob is a literal, and NULL is empty. */
+    void row(List<byte[]> values) throws IOException;
+
+    /** A statement has ended. */
+    void flush() throws IOException;
+  }
+
+  private SqlShell(Connection connection, RowOutput out) {
     this.connection = connection;
+    this.db = ((SQLiteConnection) connection).getDatabase();
     this.out = out;
   }
 
   /** Opens a file that is there. */
-  public static SqlShell open(Path file, PrintWriter out) throws SQLException {
-    Connection connection = Extensions.connect(file.toString());
+  public static SqlShell open(Path file, RowOutput out) throws SQLException {
+    Connection connection = Extensions.connect(file.toUri().toString());
     try (Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA busy_timeout=5000");
       return new SqlShell(connection, out);
@@ -42,45 +51,64 @@ public final class SqlShell implements AutoCloseable {
     }
   }
 
-  /** Runs one statement; values are separated by bars. */
-  public void run(String sql) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      if (statement.execute(sql)) {
-        try (ResultSet rows = statement.getResultSet()) {
-          while (rows.next()) {
-            StringJoiner line = new StringJoiner("|");
-            for (int i = 1; i <= rows.getMetaData().getColumnCount(); i++) {
-              line.add(text(rows.getObject(i)));
-            }
-            out.println(line);
-          }
-        }
-      }
-    }
-  }
-
-  private static String text(@Nullable Object value) {
-    if (value instanceof byte[] bytes) {
-      return "x'" + HexFormat.of().formatHex(bytes) + "'";
-    }
-    return value == null ? "" : value.toString();
-  }
-
   /**
-   * Runs statements that each end with a semicolon at the end of a line, until there is no more.
+   * Runs all statements of a stream, and stops at the first that fails.
+   *
+   * @param source names the stream in errors
    */
-  public void run(BufferedReader statements) throws IOException, SQLException {
-    StringBuilder sql = new StringBuilder();
-    for (String line = statements.readLine(); line != null; line = statements.readLine()) {
-      sql.append(line).append('\n');
-      boolean ends = line.stripTrailing().endsWith(";");
-      if (ends && (!TRIGGER.matcher(sql).matches() || TRIGGER_END.matcher(sql).matches())) {
-        run(sql.toString());
-        sql.setLength(0);
+  public void run(InputStream statements, String source) throws IOException, SQLException {
+    SqlScript script = new SqlScript(statements);
+    try {
+      for (Optional<byte[]> sql = script.next(); sql.isPresent(); sql = script.next()) {
+        run(sql.get());
       }
+    } catch (SQLException | IllegalArgumentException e) {
+      throw new SQLException(
+          "cannot run the statement in line %d of %s: %s; the statements after it did not run"
+              .formatted(
+                  script.line(),
+                  source,
+                  e instanceof SQLException refused ? SqliteError.reason(refused) : e.getMessage()),
+          e);
     }
-    if (!sql.toString().isBlank()) {
-      run(sql.toString());
+  }
+
+  private void run(byte[] sql) throws IOException, SQLException {
+    if (sql[0] == '.') {
+      throw new IllegalArgumentException("only the sqlite3 tool has dot commands");
+    }
+    // The driver adds `backup to FILE` and `restore from FILE` to SQL.
+    ExtendedCommand.SQLExtension command =
+        sql.length > LONGEST_DRIVER_COMMAND
+            ? null
+            : ExtendedCommand.parse(new String(sql, StandardCharsets.UTF_8));
+    if (command != null) {
+      command.execute(db);
+      return;
+    }
+    try (ByteStatement statement = new ByteStatement(db, sql)) {
+      while (statement.step()) {
+        List<byte[]> values = new ArrayList<>();
+        for (int column = 0; column < statement.columns(); column++) {
+          values.add(statement.value(column));
+        }
+        out.row(values);
+      }
+    } finally {
+      out.flush();
+    }
+  }
+
+  /** Rolls back a transaction that the statements left open; returns whether there was one. */
+  public boolean rollBack() throws SQLException {
+    try {
+      db._exec("ROLLBACK");
+      return true;
+    } catch (SQLException e) {
+      if (!SqliteError.reason(e).contains("no transaction is active")) {
+        throw e;
+      }
+      return false;
     }
   }
 

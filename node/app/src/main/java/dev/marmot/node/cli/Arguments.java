@@ -1,16 +1,23 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.units.Booleans;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Marmot 0.3's way of writing options, brought into the usual one. Pure functions. */
+/** Marmot 0.3's way of writing options, brought into the usual one. Stateless. */
 final class Arguments {
   private static final Pattern LONG_WITH_ONE_DASH =
       Pattern.compile("-[a-z][a-z-]+(=.*)?", Pattern.DOTALL);
   private static final Pattern GENERAL = Pattern.compile("--(pane|verbose)(=.*)?", Pattern.DOTALL);
+
+  /** SQL that starts with a comment, which would be taken for an option. */
+  private static final Pattern SQL_COMMENT = Pattern.compile("--[^=\\s]*\\s.*", Pattern.DOTALL);
+
   private static final Set<String> ABOUT = Set.of("-h", "--help", "-V", "--version");
 
   private Arguments() {}
@@ -19,7 +26,11 @@ final class Arguments {
   static boolean json(String... given) {
     return Arrays.stream(given)
         .takeWhile(argument -> !argument.equals("--"))
-        .anyMatch(argument -> argument.equals("--json") || argument.equals("--json=true"));
+        .anyMatch(
+            argument ->
+                argument.equals("--json")
+                    || (argument.startsWith("--json=")
+                        && Booleans.isTrue(argument.substring("--json=".length()))));
   }
 
   /**
@@ -47,15 +58,28 @@ final class Arguments {
     if (first < arguments.size() && arguments.get(first).equals("run")) {
       separateFlags(flags, arguments);
     }
+    if (first < arguments.size() && arguments.get(first).equals("sql")) {
+      arguments.replaceAll(word -> SQL_COMMENT.matcher(word).matches() ? " " + word : word);
+    }
     return arguments.toArray(String[]::new);
+  }
+
+  /** A database file may be called {@code on} or {@code no}. */
+  private static boolean isBoolean(String word) {
+    return word.matches("(?i)true|false|0|1")
+        || ((Booleans.isTrue(word) || Booleans.isFalse(word))
+            && !Files.isRegularFile(Path.of(word)));
   }
 
   private static void separateFlags(Set<String> flags, List<String> arguments) {
     for (int at = 0; at < arguments.size(); at++) {
-      boolean value =
-          at + 1 < arguments.size() && arguments.get(at + 1).matches("(?i)true|false|0|1");
+      boolean value = at + 1 < arguments.size() && isBoolean(arguments.get(at + 1));
       if (flags.contains(arguments.get(at)) && !value) {
         arguments.set(at, arguments.get(at) + "=true");
+      } else if (value
+          && arguments.get(at).equals("--verbose")
+          && !Files.exists(Path.of(arguments.get(at + 1)))) {
+        arguments.set(at + 1, Boolean.toString(Booleans.isTrue(arguments.get(at + 1))));
       }
     }
   }

@@ -61,6 +61,7 @@ final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--row-bytes",
+      converter = ValueConverters.Bytes.class,
       paramLabel = "N",
       defaultValue = "100",
       description = "Text bytes per row, 1 to 1000000; default 100.")
@@ -96,6 +97,7 @@ final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      converter = ValueConverters.Seconds.class,
       paramLabel = "N",
       defaultValue = "10",
       description = "Duration of the latency measurement at each rate, 1 to 3600; default 10.")

@@ -1,6 +1,7 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.trust.CertificateFolder;
+import dev.marmot.node.units.Lists;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ final class CertsCommand {
 
     @Option(
         names = "--days",
+        converter = ValueConverters.Days.class,
         paramLabel = "N",
         description = "Validity; default 365, or 3650 for the CA.")
     private int days;
@@ -88,7 +90,6 @@ final class CertsCommand {
     @Option(
         names = "--host",
         paramLabel = "HOST",
-        split = ",",
         description = "Host names and addresses of the control API, besides localhost.")
     private List<String> hosts = new ArrayList<>();
 
@@ -96,7 +97,9 @@ final class CertsCommand {
     String run() throws IOException, GeneralSecurityException {
       NodeId id = new NodeId(Numbers.node("node", node));
       return "start %s with %s"
-          .formatted(folder().node(id, hosts, valid()), String.join(" ", folder().options(id)));
+          .formatted(
+              folder().node(id, Lists.parse(hosts), valid()),
+              String.join(" ", folder().options(id)));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.Settings.Setting;
+import dev.marmot.node.text.Escapes;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -66,7 +67,7 @@ final class ConfigCommand {
     public Integer call() {
       NodeConfig config = NodeConfigLoader.load(settings().values(), environment.variables());
       Stream.concat(config.notes().stream(), config.warnings(Instant.now()).stream())
-          .forEach(note -> environment.err().println("warning: " + note));
+          .forEach(note -> environment.err().println("warning: " + Escapes.line(note)));
       environment.out().println("the configuration can be used");
       return ExitCode.OK.number();
     }

@@ -3,8 +3,11 @@ package dev.marmot.node.cli;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.text.TextFiles;
+import dev.marmot.node.units.Lists;
 import dev.marmot.proto.v1.DoctorReport;
 import dev.marmot.proto.v1.DoctorVerdict;
+import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.FileVerdict;
@@ -13,7 +16,6 @@ import dev.marmot.sqlite.doctor.Report;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
@@ -35,6 +37,8 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class DoctorCommand implements Callable<Integer> {
+  private static final int MOST_SCRIPT_MEBIBYTES = 16;
+
   private final Environment environment;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -43,7 +47,6 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Option(
       names = "--exclude",
-      split = ",",
       paramLabel = "PATTERN",
       description = "Excluded tables, as for marmot run.")
   private List<String> excluded = List.of();
@@ -75,7 +78,7 @@ final class DoctorCommand implements Callable<Integer> {
     if (script != null) {
       return plan(path, script);
     }
-    Report report = new Doctor(TablePatterns.of(excluded), !quick).examine(path);
+    Report report = new Doctor(excluded(), !quick).examine(path);
     FileVerdict verdict = FileVerdict.of(path.toString(), report);
     environment
         .out()
@@ -84,20 +87,33 @@ final class DoctorCommand implements Callable<Integer> {
   }
 
   private int plan(Path path, Path migration) {
-    List<PlannedChange> plan =
-        new Doctor(TablePatterns.of(excluded), false).plan(path, read(migration));
+    List<PlannedChange> plan = new Doctor(excluded(), false).plan(path, read(migration));
     environment
         .out()
         .println(json ? ProtoJson.pretty(PlanTable.message(path, plan)) : PlanTable.render(plan));
     return ExitCode.OK.number();
   }
 
+  private TablePatterns excluded() {
+    return Numbers.read(
+        "exclude", String.join(",", excluded), text -> TablePatterns.of(Lists.parse(text)));
+  }
+
   private static String read(Path script) {
+    String problem = "plan: must be a file with SQL statements (got " + script + "): ";
     try {
-      return Files.readString(script);
-    } catch (IOException e) {
+      String text = TextFiles.decode(TextFiles.bytes(script, MOST_SCRIPT_MEBIBYTES));
+      if (text.indexOf(0) >= 0) { // SQLite would ignore the rest
+        throw new ControlException(Kind.INVALID, problem + "it has a NUL byte; save it as UTF-8");
+      }
+      return text;
+    } catch (TextFiles.TooLargeException e) {
       throw new ControlException(
-          Kind.INVALID, "plan: must be a file with SQL statements (got " + script + ")", e);
+          Kind.INVALID,
+          problem + e.getReason() + "; leave out the rows, since only schema changes are planned",
+          e);
+    } catch (IOException e) {
+      throw new ControlException(Kind.INVALID, problem + FileFaults.advice(e), e);
     }
   }
 

@@ -14,13 +14,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** What the commands see of the world. Immutable. */
+/** What the commands see of the world; both outputs are {@link SafeWriter}s. Immutable. */
 record Environment(
     PrintWriter out,
     PrintWriter err,
     Map<String, String> variables,
     NodeLauncher launcher,
     Consumer<Path> cleanup) {
+  Environment {
+    out = SafeWriter.of(out);
+    err = SafeWriter.of(err);
+  }
+
   AuthKey authKey() {
     return AuthKey.of(variables.getOrDefault("AUTH_KEY", ""));
   }

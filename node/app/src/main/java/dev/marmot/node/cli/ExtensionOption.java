@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.units.Lists;
 import dev.marmot.sqlite.db.Extensions;
 import java.nio.file.Path;
 import java.util.List;
@@ -9,12 +10,11 @@ import picocli.CommandLine.Option;
 final class ExtensionOption {
   @Option(
       names = "--load-extension",
-      split = ",",
       paramLabel = "FILE",
       description = "SQLite extensions, as for marmot run.")
-  private List<Path> libraries = List.of();
+  private List<String> libraries = List.of();
 
   void load() {
-    Extensions.add(libraries);
+    Extensions.add(Lists.parse(libraries).stream().map(Path::of).toList());
   }
 }

@@ -1,25 +1,46 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.config.ConfigFault;
+import dev.marmot.node.config.InvalidConfigException;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.text.Escapes;
+import dev.marmot.node.text.PathFaults;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.nio.file.InvalidPathException;
+import java.util.List;
 
 /**
  * A command that was not done: what the process ends with, and what the operator reads. Immutable.
  */
-record Failure(ExitCode code, String message) {
+record Failure(ExitCode code, List<String> lines) {
+  Failure(ExitCode code, String message) {
+    this(code, List.of(message));
+  }
+
+  String message() {
+    return String.join("\n", lines);
+  }
+
   /**
    * What became of a command.
    *
    * @param command as in {@code marmot status}
    */
   static Failure of(String command, Throwable thrown) {
-    return new Failure(ExitCode.of(thrown), message(command, thrown));
+    return new Failure(
+        ExitCode.of(thrown),
+        thrown instanceof InvalidConfigException config && !config.faults().isEmpty()
+            ? config.faults().stream().map(ConfigFault::toString).toList()
+            : List.of(message(command, thrown)));
   }
 
   private static String message(String command, Throwable thrown) {
+    if (thrown instanceof InvalidPathException path) {
+      return "cannot use the path %s: %s".formatted(path.getInput(), PathFaults.reason(path));
+    }
     IOException file = thrown instanceof IOException io ? io : null;
     if (thrown instanceof UncheckedIOException unchecked) {
       file = unchecked.getCause();
@@ -37,9 +58,9 @@ record Failure(ExitCode code, String message) {
   /** As text, or on one line as JSON: {@code {"error":{"code":3,"kind":...,"message":...}}}. */
   void print(PrintWriter err, boolean json) {
     if (json) {
-      err.println(ProtoJson.failure(code.number(), code.name(), message));
+      err.println(ProtoJson.failure(code.number(), code.name(), message()));
     } else {
-      message.lines().forEach(text -> err.println("marmot: " + text));
+      lines.forEach(text -> err.println("marmot: " + Escapes.line(text)));
     }
   }
 }

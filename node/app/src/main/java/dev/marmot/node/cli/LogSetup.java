@@ -14,7 +14,8 @@ final class LogSetup {
   /** Before the first logger exists; the options are not checked yet. */
   static void beforeFirstLine(Map<String, String> options) {
     System.setProperty(
-        FORMAT, "json".equalsIgnoreCase(options.get("log-format")) ? "JSON" : "TEXT");
+        FORMAT,
+        "json".equalsIgnoreCase(options.getOrDefault("log-format", "").strip()) ? "JSON" : "TEXT");
   }
 
   /** The options can be used. {@code --verbose} counts more than they do. */
@@ -27,6 +28,6 @@ final class LogSetup {
   /** The options were read again: the level is what can change while a node runs. */
   static void again(Map<String, String> options) {
     var unusedFactory = LoggerFactory.getILoggerFactory(); // starts the EventAppender
-    String unused = EventLog.level(options.getOrDefault("log-level", "info"));
+    String unused = EventLog.level(options.getOrDefault("log-level", "info").strip());
   }
 }

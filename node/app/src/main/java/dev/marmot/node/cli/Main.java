@@ -1,9 +1,8 @@
 package dev.marmot.node.cli;
 
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import dev.marmot.node.Node;
 import dev.marmot.node.start.Version;
-import java.io.PrintWriter;
-import java.nio.charset.Charset;
 import java.security.Security;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -92,11 +91,11 @@ public final class Main implements Runnable {
     // A node that comes back under its name at another address is not to be missed for long.
     Security.setProperty("networkaddress.cache.ttl", "2");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
-    Charset charset = Charset.defaultCharset();
+
     Environment environment =
         new Environment(
-            new PrintWriter(System.out, true, charset),
-            new PrintWriter(System.err, true, charset),
+            SafeWriter.of(System.out, Terminal.isStandardOutput(System.getenv())),
+            SafeWriter.of(System.err, true),
             System.getenv(),
             Node::start,
             Node::cleanup);
@@ -119,12 +118,13 @@ public final class Main implements Runnable {
     }
     commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
     HelpLayout.install(line);
-    line.setOut(environment.out());
+    ValueConverters.install(line);
+    line.setOut(SafeWriter.of(environment.out()).unescaped()); // until help is ruled out
     line.setErr(environment.err());
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setParameterExceptionHandler(Main::wrongUsage);
     line.setExecutionExceptionHandler(this::failed);
-    line.setExecutionStrategy(this::execute);
+    line.setExecutionStrategy(parsed -> execute(environment, parsed));
     return line;
   }
 
@@ -174,7 +174,13 @@ public final class Main implements Runnable {
     return all;
   }
 
-  private int execute(ParseResult parsed) {
+  private int execute(Environment environment, ParseResult parsed) {
+    Integer helped = CommandLine.executeHelpRequest(parsed);
+    if (helped != null) {
+      return helped;
+    }
+    parsed.commandSpec().commandLine().setOut(environment.out());
+    ArgumentBytes.requireLocale(parsed, environment.variables());
     if (verbose) {
       System.setProperty(LOG_LEVEL, "DEBUG");
     }
@@ -209,7 +215,7 @@ public final class Main implements Runnable {
     Failure failure = Failure.of(line.getCommandSpec().qualifiedName(), thrown);
     failure.print(line.getErr(), json);
     if (verbose) {
-      thrown.printStackTrace(line.getErr());
+      line.getErr().println(LogLayout.stackTrace(new ThrowableProxy(thrown)).stripTrailing());
     }
     return failure.code().number();
   }

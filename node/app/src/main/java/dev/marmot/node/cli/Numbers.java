@@ -6,6 +6,7 @@ import dev.marmot.node.control.ShardRanges;
 import dev.marmot.node.units.Durations;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Function;
 
 /** Numbers and times as operators write them. Pure functions. */
 final class Numbers {
@@ -32,10 +33,16 @@ final class Numbers {
 
   /** Such as {@code 30s}. */
   static Duration duration(String option, String text) {
+    return read(option, text, Durations::parse);
+  }
+
+  /** Parses a value; one that the parser refuses is wrong usage. */
+  static <T> T read(String option, String text, Function<String, T> parser) {
     try {
-      return Durations.parse(text);
+      return parser.apply(text);
     } catch (IllegalArgumentException e) {
-      throw new ControlException(Kind.INVALID, option + ": " + e.getMessage(), e);
+      throw new ControlException(
+          Kind.INVALID, "%s: %s (got %s)".formatted(option, e.getMessage(), text), e);
     }
   }
 

@@ -37,9 +37,17 @@ abstract class PaneCommand implements Callable<Integer> {
     PaneClient open = client;
     if (open == null) {
       open = pane.open(environment);
+      if (printsForPerson()) {
+        open.escapeReplies();
+      }
       client = open;
     }
     return open;
+  }
+
+  /** Whether names in the node's replies need escaping, because they are printed as text. */
+  boolean printsForPerson() {
+    return !pane.json();
   }
 
   final PrintWriter out() {

@@ -7,6 +7,7 @@ import dev.marmot.node.control.PaneClient;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
@@ -47,5 +48,11 @@ final class PaneOptions {
           "pane: is given twice, as %s and as %s; give one of them".formatted(before, pane));
     }
     return pane != null ? pane : before != null ? before : DEFAULT;
+  }
+
+  /** Whether the command was given {@code --json}. */
+  boolean json() {
+    OptionSpec json = command.findOption("--json");
+    return json != null && Boolean.TRUE.equals(json.getValue());
   }
 }

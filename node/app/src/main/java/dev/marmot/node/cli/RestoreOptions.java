@@ -7,12 +7,11 @@ import dev.marmot.node.archive.Retrieval;
 import dev.marmot.node.config.FeedOptions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.units.Times;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -80,14 +79,6 @@ final class RestoreOptions {
   }
 
   private static Instant instant(String text) {
-    try {
-      return OffsetDateTime.parse(text.matches(".*T[0-9:.]+") ? text + "Z" : text).toInstant();
-    } catch (DateTimeParseException e) {
-      throw new ControlException(
-          Kind.INVALID,
-          "at: must be as in 2026-11-28T05:00 or 2026-11-28T06:00:30+01:00 (got %s)"
-              .formatted(text),
-          e);
-    }
+    return Numbers.read("at", text, time -> Times.parse(time, Instant.now()));
   }
 }

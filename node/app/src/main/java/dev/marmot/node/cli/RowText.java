@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.ColumnValue;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -29,8 +30,10 @@ final class RowText {
 
   private static String literal(ColumnValue value) {
     boolean cut = value.getTruncated() || value.getValue().length() > MOST;
-    String text =
-        value.getValue().length() > MOST ? value.getValue().substring(0, MOST) : value.getValue();
+    String text = value.getValue();
+    if (text.length() > MOST) {
+      text = text.substring(0, Character.isHighSurrogate(text.charAt(MOST - 1)) ? MOST - 1 : MOST);
+    }
     String end = cut ? "..." : "";
     if (value.getHex()) {
       return "x'" + text + end + "'";
@@ -44,6 +47,6 @@ final class RowText {
 
   /** Nothing that a terminal would obey, and no line ends. */
   static String printable(String text) {
-    return text.replaceAll("[\\p{Cntrl}\\p{Cf}\\p{Zl}\\p{Zp}]", "\ufffd");
+    return Escapes.line(text);
   }
 }

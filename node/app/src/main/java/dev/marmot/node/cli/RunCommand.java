@@ -13,6 +13,7 @@ import dev.marmot.node.start.Starting;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.trust.SystemAuthorities;
 import dev.marmot.node.units.Backoff;
+import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import java.time.Duration;
@@ -43,7 +44,8 @@ final class RunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Map<String, String> options = RunOptions.given(spec.commandLine().getParseResult());
-    if ("true".equals(options.remove("cleanup"))) {
+    String cleanup = options.remove("cleanup");
+    if (cleanup != null && Numbers.read("cleanup", cleanup, Booleans::parse)) {
       String file = options.getOrDefault("db-path", "");
       return CleanupCommand.cleanup(environment, DatabaseOption.existing(file));
     }
@@ -100,7 +102,7 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private static boolean savesSnapshot(Map<String, String> options) {
-    return options.getOrDefault("save-snapshot", "").matches("true|1");
+    return Booleans.isTrue(options.getOrDefault("save-snapshot", ""));
   }
 
   /** The node catches up first, for which it needs a majority. */

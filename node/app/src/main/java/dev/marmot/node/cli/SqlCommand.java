@@ -1,11 +1,18 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.text.Escapes;
+import dev.marmot.node.text.TextFiles;
 import dev.marmot.sqlite.shell.SqlShell;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.Charset;
+import java.io.BufferedOutputStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -13,9 +20,8 @@ import picocli.CommandLine.Parameters;
 /** {@code marmot sql}. Confined to the main thread. */
 @Command(
     description =
-        "Runs SQL on a database file, without the sqlite3 tool. Without SQL arguments,"
-            + " reads statements from standard input, each ending with a semicolon at the end"
-            + " of a line. Output columns are separated by bars.",
+        "Runs SQL on a database file, without the sqlite3 tool. Stops at the first error."
+            + " Output columns are separated by bars.",
     mixinStandardHelpOptions = true)
 final class SqlCommand implements Callable<Integer> {
   private final Environment environment;
@@ -23,7 +29,10 @@ final class SqlCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "FILE", description = "SQLite database file.")
   private String file = "";
 
-  @Parameters(index = "1..*", paramLabel = "SQL", description = "One statement per argument.")
+  @Parameters(
+      index = "1..*",
+      paramLabel = "SQL",
+      description = "Statements; default: standard input.")
   private List<String> statements = List.of();
 
   @Mixin private ExtensionOption extensions = new ExtensionOption();
@@ -35,15 +44,67 @@ final class SqlCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     extensions.load();
-    try (SqlShell shell = SqlShell.open(DatabaseOption.existing(file), environment.out())) {
-      for (String statement : statements) {
-        shell.run(statement);
+    List<byte[]> scripts = new ArrayList<>();
+    for (String argument : statements) {
+      scripts.add(ArgumentBytes.of(argument));
+    }
+    SqlShell.RowOutput rows =
+        SafeWriter.of(environment.out())
+            .pipe()
+            .<SqlShell.RowOutput>map(ExactRows::new)
+            .orElseGet(() -> new EscapedRows(environment.out()));
+    try (SqlShell shell = SqlShell.open(DatabaseOption.existing(file), rows)) {
+      for (int at = 0; at < scripts.size(); at++) {
+        shell.run(new ByteArrayInputStream(scripts.get(at)), "SQL argument " + (at + 1));
       }
-      if (statements.isEmpty()) {
-        shell.run(new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset())));
+      if (scripts.isEmpty()) {
+        shell.run(TextFiles.withoutUtf16(System.in), "standard input");
+      }
+      if (shell.rollBack()) {
+        environment
+            .err()
+            .println(
+                "warning: the input ended without COMMIT, so its open transaction is rolled back");
       }
     }
-    environment.out().flush();
     return ExitCode.OK.number();
+  }
+
+  /** For a pipe or a file. */
+  private static final class ExactRows implements SqlShell.RowOutput {
+    private final OutputStream out;
+
+    ExactRows(OutputStream out) {
+      this.out = new BufferedOutputStream(out);
+    }
+
+    @Override
+    public void row(List<byte[]> values) throws IOException {
+      for (int at = 0; at < values.size(); at++) {
+        out.write(values.get(at));
+        out.write(at + 1 < values.size() ? '|' : '\n');
+      }
+    }
+
+    @Override
+    public void flush() throws IOException {
+      out.flush();
+    }
+  }
+
+  /** For a terminal: one line for each row. */
+  private record EscapedRows(PrintWriter out) implements SqlShell.RowOutput {
+    @Override
+    public void row(List<byte[]> values) {
+      out.println(
+          values.stream()
+              .map(value -> Escapes.line(new String(value, StandardCharsets.UTF_8)))
+              .collect(Collectors.joining("|")));
+    }
+
+    @Override
+    public void flush() {
+      out.flush();
+    }
   }
 }

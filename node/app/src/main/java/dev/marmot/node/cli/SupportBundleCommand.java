@@ -44,6 +44,11 @@ final class SupportBundleCommand extends PaneCommand {
   }
 
   @Override
+  boolean printsForPerson() {
+    return false;
+  }
+
+  @Override
   ExitCode run() {
     Map<String, Function<ControlBlockingStub, MessageOrBuilder>> parts = new LinkedHashMap<>();
     parts.put("status.json", stub -> stub.status(StatusRequest.getDefaultInstance()));

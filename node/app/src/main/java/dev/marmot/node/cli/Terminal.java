@@ -1,6 +1,10 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.proto.v1.RunningWork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -12,6 +16,9 @@ import java.util.stream.Stream;
 record Terminal(int columns) {
   /** Goes to the beginning of the line, and clears it. */
   static final String LINE_ANEW = "\r\033[K";
+
+  /** Goes to the upper left corner, and clears what is below. */
+  static final String SCREEN_ANEW = "\033[H\033[J";
 
   private static final int BAR = 24;
   private static final String MORE = "...";
@@ -36,5 +43,16 @@ record Terminal(int columns) {
     int full = (int) (part * BAR);
     return "[%s%s] %3d %% %s"
         .formatted("#".repeat(full), " ".repeat(BAR - full), (int) (part * 100), work.getStep());
+  }
+
+  /** Whether this process writes to a terminal. Without /proc, the launcher's word counts. */
+  static boolean isStandardOutput(Map<String, String> variables) {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/self/fd/1"))
+          .toString()
+          .matches("/dev/(pts/|tty|console).*");
+    } catch (IOException e) {
+      return variables.containsKey("MARMOT_COLUMNS");
+    }
   }
 }

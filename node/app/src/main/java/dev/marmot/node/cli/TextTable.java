@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.text.Escapes;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,7 +11,7 @@ final class TextTable {
   TextTable row(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
-      row.add(String.valueOf(cell));
+      row.add(Escapes.line(String.valueOf(cell)));
     }
     rows.add(row);
     return this;

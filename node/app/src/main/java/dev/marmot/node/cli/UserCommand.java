@@ -1,18 +1,18 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.text.TextFiles;
 import dev.marmot.node.trust.Role;
 import dev.marmot.node.trust.User;
 import dev.marmot.node.trust.Users;
 import io.vertx.core.json.JsonObject;
-import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -83,15 +83,24 @@ final class UserCommand {
     private String password() throws IOException {
       Console console = environment.terminal().isPresent() ? System.console() : null;
       if (console == null) {
-        return Objects.requireNonNullElse(
-            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine(),
-            "");
+        return firstLine(TextFiles.withoutUtf16(System.in));
       }
       char[] first = console.readPassword("Password: ");
       if (first == null || !Arrays.equals(first, console.readPassword("Again: "))) {
         throw new IllegalArgumentException("the two passwords differ");
       }
       return new String(first);
+    }
+
+    private static String firstLine(InputStream in) throws IOException {
+      ByteArrayOutputStream line = new ByteArrayOutputStream();
+      for (int next = in.read(); next >= 0 && next != '\n' && next != '\r'; next = in.read()) {
+        if (line.size() == TextFiles.DEFAULT_MEBIBYTES << 20) {
+          throw new IllegalArgumentException("the password is larger than the limit of 1 MiB");
+        }
+        line.write(next);
+      }
+      return line.toString(StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
     }
   }
 

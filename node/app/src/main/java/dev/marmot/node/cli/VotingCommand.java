@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.SetVotingReply;
 import dev.marmot.proto.v1.SetVotingRequest;
 import picocli.CommandLine.Command;
@@ -25,9 +26,14 @@ final class VotingCommand extends ReplyCommand {
   @Override
   ExitCode run() {
     SetVotingRequest request =
-        SetVotingRequest.newBuilder().setNode(Numbers.node("node", node)).setVoting(voting).build();
+        SetVotingRequest.newBuilder().setNode(Numbers.node("node", node)).setVoting(word()).build();
     SetVotingReply reply = node().change(stub -> stub.setVoting(request));
     tell(reply, "n" + reply.getNode() + (reply.getVoting() ? " votes" : " does not vote"));
     return ExitCode.OK;
+  }
+
+  /** The node takes only these two words, and reports any other. */
+  private String word() {
+    return Booleans.isTrue(voting) ? "on" : Booleans.isFalse(voting) ? "off" : voting;
   }
 }

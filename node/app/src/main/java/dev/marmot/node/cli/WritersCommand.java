@@ -5,6 +5,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
 import dev.marmot.proto.v1.SetWritersRequest;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,8 +41,8 @@ final class WritersCommand extends ReplyCommand {
     if (writers != null) {
       SetWritersRequest request =
           SetWritersRequest.newBuilder()
-              .setWriters(writers)
-              .setStandbyWrites(standbyWrites)
+              .setWriters(writers.toLowerCase(Locale.ROOT))
+              .setStandbyWrites(standbyWrites.toLowerCase(Locale.ROOT))
               .setForce(force)
               .build();
       reply = node().change(PrimaryCommand.CHANGED_WITHIN, stub -> stub.setWriters(request));

@@ -53,7 +53,7 @@ class ConfigCommandTest {
   @Test
   void fileThatCannotBeRead_saysWhy() throws IOException {
     assertThat(marmot(Map.of(), "config", "check", file("a: [1\n"))).isEqualTo(2);
-    assertThat(output.toString()).contains("config: is no YAML");
+    assertThat(output.toString()).contains("config: is not valid YAML: line 1");
     assertThat(marmot(Map.of(), "config", "check", "none.yaml")).isEqualTo(2);
   }
 

@@ -98,7 +98,7 @@ class OptionsReferenceTest {
           .filter(fault -> fault.key().equals(name))
           .map(ConfigFault::problem)
           .filter(problem -> problem.startsWith(A_NUMBER))
-          .map(problem -> " Range: " + problem.substring(A_NUMBER.length()) + ".")
+          .map(problem -> " Range: " + problem.substring(A_NUMBER.length()).split(",", 2)[0] + ".")
           .findFirst();
     }
   }

@@ -59,7 +59,7 @@ final class RowListsTest {
       assertThat(out.toString())
           .contains("LOST VALUES")
           .contains("v='first'")
-          .contains("v='it''s\ufffdme'")
+          .contains("v='it''s\\nme'")
           .contains("OVERWRITTEN");
 
       out.getBuffer().setLength(0);

@@ -197,7 +197,7 @@ class WrongInputsTest {
         wrong(BEGIN + "--max-log-entries 1", 2, "max-log-entries: must be a whole number from 16"),
         wrong(BEGIN + "--inline-limit=-1", 2, "inline-limit: must be a whole number from 0"),
         wrong(BEGIN + "--cluster my/cluster", 2, "cluster: must be 1 to 63 letters"),
-        wrong(BEGIN + "--exclude a,,b", 2, "exclude: must be names or patterns"),
+        wrong(BEGIN + "--exclude a,[b", 2, "exclude: must close its bracket"),
         wrong(BEGIN + "--follow=maybe", 2, "follow: must be true or false \\(got maybe\\)"),
         wrong(BEGIN + "--raft-path=", 2, "raft-path: must not be empty"));
   }

@@ -1,5 +1,6 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.units.Lists;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import java.util.ArrayList;
@@ -150,12 +151,8 @@ final class BootstrapMembers {
     List<Member> members = new ArrayList<>();
     Map<NodeId, String> byId = new HashMap<>();
     Map<Address, String> byAddress = new HashMap<>();
-    for (String entry : values.given("bootstrap").orElse("").split(",", -1)) {
-      String text = entry.strip();
-      if (text.isEmpty()) {
-        continue;
-      }
-      if (text.matches(".*[;|\\s].*@.*")) {
+    for (String text : Lists.parse(values.given("bootstrap").orElse(""))) {
+      if (text.matches("(?s).*[;|\\s].*@.*")) {
         values.fault("bootstrap", "needs commas between the nodes, as in 1@a:1,2@b:2", text);
         continue;
       }

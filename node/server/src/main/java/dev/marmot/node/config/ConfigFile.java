@@ -1,67 +1,67 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.text.TextFiles;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.constructor.StandardConstructor;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
 
-/** A configuration file: YAML, with the names of the options as keys. Pure but for reading it. */
+/** A configuration file: YAML, with the names of the options as keys. Confined to one thread. */
 public final class ConfigFile {
-  private static final long MOST_BYTES = 1 << 20;
+  private static final LoadSettings SETTINGS = LoadSettings.builder().build();
 
-  private ConfigFile() {}
+  private final Path file;
+  private final Map<String, Integer> lines = new HashMap<>();
+
+  private ConfigFile(Path file) {
+    this.file = file;
+  }
 
   /**
    * Reads one; lists become texts with commas.
    *
-   * @throws InvalidConfigException when it is not there, or no such file
+   * @param hint what to append to the complaint about an unknown key
+   * @throws InvalidConfigException with the line of each fault
    */
-  public static Map<String, String> read(Path file) {
-    Object content;
-    try {
-      if (Files.size(file) > MOST_BYTES) {
-        throw invalid("must be a configuration file, and is larger than 1 MiB", file);
-      }
-      content = new Load(LoadSettings.builder().build()).loadFromString(Files.readString(file));
-    } catch (IOException e) {
-      throw invalid("cannot be read: " + FileFaults.advice(e), file);
-    } catch (YamlEngineException e) {
-      throw invalid("is no YAML: " + firstLine(e), file);
-    } catch (StackOverflowError e) { // the library has no limit of its own
-      throw invalid("is nested too deeply", file);
-    }
+  public static Map<String, String> read(Path file, UnaryOperator<String> hint) {
+    return new ConfigFile(file).values(hint);
+  }
+
+  private Map<String, String> values(UnaryOperator<String> hint) {
+    Object content = load();
     if (content == null) {
       return Map.of();
     }
     if (!(content instanceof Map<?, ?> map)) {
-      throw invalid("must have lines such as `db-path: /srv/app.db`", file);
+      throw invalid("must have lines such as `db-path: /srv/app.db`, with a space after the colon");
     }
     Map<String, String> values = new TreeMap<>();
     List<ConfigFault> faults = new ArrayList<>();
     map.forEach(
         (key, value) -> {
           String name = isNested(key) ? "config" : String.valueOf(key).replace('.', '-');
-          if (isNested(key)
-              || value instanceof Map
-              || (value instanceof Collection<?> list
-                  && list.stream().anyMatch(ConfigFile::isNested))) {
-            faults.add(new ConfigFault(name, "must be a value, not a section", file.toString()));
-          } else if (value instanceof Collection && name.equals(ExecConfig.OPTION)) {
-            faults.add(
-                new ConfigFault(name, "must be one command line, not a list", file.toString()));
-          } else {
-            values.put(name, text(value));
-          }
+          Integer line = isNested(key) ? null : lines.get(String.valueOf(key));
+          String place = line == null ? file.toString() : file + ", line " + line;
+          problem(name, isNested(key) ? Map.of() : value, hint)
+              .ifPresentOrElse(
+                  problem -> faults.add(new ConfigFault(name, problem, place)),
+                  () -> values.put(name, text(value)));
         });
     if (!faults.isEmpty()) {
       throw new InvalidConfigException(faults);
@@ -69,12 +69,48 @@ public final class ConfigFile {
     return values;
   }
 
-  private static boolean isNested(@Nullable Object value) {
-    return value instanceof Map || value instanceof Collection;
+  private @Nullable Object load() {
+    String text;
+    try {
+      text = TextFiles.read(file);
+    } catch (IOException e) {
+      throw invalid("cannot be read: " + FileFaults.advice(e));
+    }
+    try {
+      var root = new Compose(SETTINGS).composeString(text);
+      if (root.orElse(null) instanceof MappingNode mapping) {
+        for (NodeTuple entry : mapping.getValue()) {
+          if (entry.getKeyNode() instanceof ScalarNode key) {
+            key.getStartMark().ifPresent(mark -> lines.put(key.getValue(), mark.getLine() + 1));
+          }
+        }
+      }
+      return new StandardConstructor(SETTINGS).constructSingleDocument(root);
+    } catch (YamlEngineException e) {
+      throw invalid("is not valid YAML: " + YamlFaults.describe(e, text));
+    } catch (StackOverflowError e) { // the library has no limit of its own
+      throw invalid("is nested too deeply");
+    }
   }
 
-  private static String firstLine(YamlEngineException failure) {
-    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+  private static Optional<String> problem(
+      String name, @Nullable Object value, UnaryOperator<String> hint) {
+    if (value instanceof Map
+        || (value instanceof Collection<?> list && list.stream().anyMatch(ConfigFile::isNested))) {
+      return Optional.of(
+          "must be a value, not a section; put a value with brackets, braces or \": \" in quotes");
+    } else if (!NodeOptions.names().contains(name)) {
+      return Optional.of("is not an option of marmot run" + hint.apply(name));
+    } else if (value instanceof Collection && name.equals(ExecConfig.OPTION)) {
+      return Optional.of("must be one command line, not a list");
+    } else if (text(value).contains("\uFFFD")) {
+      return Optional.of("has bytes that are not UTF-8; save the file as UTF-8");
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isNested(@Nullable Object value) {
+    return value instanceof Map || value instanceof Collection;
   }
 
   private static String text(@Nullable Object value) {
@@ -83,7 +119,7 @@ public final class ConfigFile {
         : value == null ? "" : String.valueOf(value);
   }
 
-  private static InvalidConfigException invalid(String problem, Path file) {
+  private InvalidConfigException invalid(String problem) {
     return new InvalidConfigException(List.of(new ConfigFault("config", problem, file.toString())));
   }
 }

@@ -58,17 +58,7 @@ public record ElectionConfig(
 
   /** The first word is the default. */
   private static String word(ConfigValues values, String option, String... words) {
-    return values
-        .read(
-            option,
-            text -> {
-              String word = text.toLowerCase(Locale.ROOT);
-              if (!List.of(words).contains(word)) {
-                throw new IllegalArgumentException("must be one of " + String.join(", ", words));
-              }
-              return word;
-            })
-        .orElse(words[0]);
+    return values.word(option, words).orElse(words[0]);
   }
 
   private static Duration lease(String text) {

@@ -1,11 +1,11 @@
 package dev.marmot.node.config;
 
 import dev.marmot.node.units.Durations;
+import dev.marmot.node.units.Lists;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * The application that this node supervises. Immutable.
@@ -62,7 +62,7 @@ public record ExecConfig(String command, Duration grace, Set<String> passed) {
   }
 
   private static Set<String> names(String text) {
-    List<String> names = Stream.of(text.split(",", -1)).map(String::strip).toList();
+    List<String> names = Lists.parse(text);
     if (!names.stream().allMatch(name -> name.matches("[A-Za-z_]\\w*"))) {
       throw new IllegalArgumentException("must be names of variables, separated by commas");
     }

@@ -5,6 +5,7 @@ import dev.marmot.node.archive.KeepPolicy;
 import dev.marmot.node.archive.ObjectStore;
 import dev.marmot.node.archive.Packing;
 import dev.marmot.node.feed.sink.SinkSpec;
+import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
 import dev.marmot.node.units.Sizes;
 import java.nio.file.Path;
@@ -125,7 +126,7 @@ public final class FeedOptions {
               "save-snapshot")) {
         values
             .given(option)
-            .filter(text -> !text.equals("false"))
+            .filter(text -> !Booleans.isFalse(text))
             .ifPresent(
                 text ->
                     values.fault(

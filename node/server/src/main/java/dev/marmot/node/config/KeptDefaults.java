@@ -1,5 +1,6 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import java.io.IOException;
@@ -94,7 +95,7 @@ public final class KeptDefaults {
     Map<String, String> options = new HashMap<>(values);
     options.remove("insecure");
     String port = options.remove("port");
-    boolean joins = given.containsKey("join") || given.getOrDefault("follow", "").matches("true|1");
+    boolean joins = given.containsKey("join") || Booleans.isTrue(given.getOrDefault("follow", ""));
     if (port != null && joins) {
       options.put("bind", "0.0.0.0:" + port);
     } else if (port != null && !given.containsKey("bootstrap") && !given.containsKey("advertise")) {

@@ -1,5 +1,6 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Sizes;
 import java.util.List;
 import java.util.stream.Stream;
@@ -46,7 +47,7 @@ public record MembershipConfig(
       values.fault("non-voting", "must not be given with witness: a witness always votes", "true");
     } else if (config.nonVoting()
         && values.given("join").isEmpty()
-        && values.given("follow").isEmpty()) {
+        && values.given("follow").filter(Booleans::isTrue).isEmpty()) {
       values.fault(
           "non-voting", "is for a node that joins; for a member, use `marmot voting off`", "true");
     }
@@ -57,7 +58,7 @@ public record MembershipConfig(
     for (String option : FOR_SERVERS) {
       values
           .given(option)
-          .filter(given -> !given.equals("false"))
+          .filter(given -> !Booleans.isFalse(given))
           .ifPresent(
               given ->
                   values.fault(

@@ -3,7 +3,10 @@ package dev.marmot.node.config;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
+import dev.marmot.node.text.Escapes;
+import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
+import dev.marmot.node.units.Lists;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
@@ -15,12 +18,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -119,8 +120,8 @@ public final class NodeConfigLoader {
     FeedConfig feed = feedOptions.read(replication.schema());
     AvailabilityConfig availability = AvailabilityConfig.read(values);
     values.flag("verbose", false);
-    oneOf("log-level", "error", "warn", "info", "debug");
-    oneOf("log-format", "text", "json");
+    var unusedLevel = values.word("log-level", "error", "warn", "info", "debug");
+    var unusedFormat = values.word("log-format", "text", "json");
     Optional<Path> directory = directory(self, database);
 
     if (!values.faults().isEmpty() || self.isEmpty() || database.isEmpty()) {
@@ -163,18 +164,6 @@ public final class NodeConfigLoader {
     return URI.create(text);
   }
 
-  private void oneOf(String option, String... words) {
-    var unused =
-        values.read(
-            option,
-            text -> {
-              if (!List.of(words).contains(text.toLowerCase(Locale.ROOT))) {
-                throw new IllegalArgumentException("must be one of " + String.join(", ", words));
-              }
-              return text;
-            });
-  }
-
   /** The raft logs belong to one file, so by default they lie beside it. */
   private static Path besides(Path database) {
     return database.resolveSibling(database.getFileName() + "-raft");
@@ -189,7 +178,7 @@ public final class NodeConfigLoader {
         .read(
             "node-id",
             text ->
-                text.equals("from-hostname")
+                text.equalsIgnoreCase("from-hostname")
                     ? ordinal(environment) + 1
                     : ConfigValues.number(text, 1, Integer.MAX_VALUE))
         .map(NodeId::new);
@@ -218,7 +207,7 @@ public final class NodeConfigLoader {
   }
 
   private Optional<Path> database() {
-    if (values.given("witness").filter(given -> given.matches("true|1")).isPresent()) {
+    if (values.given("witness").filter(Booleans::isTrue).isPresent()) {
       return Optional.of(Path.of(""));
     }
     if (values.given("db-path").isEmpty()) {
@@ -239,11 +228,7 @@ public final class NodeConfigLoader {
     if (text.isEmpty()) {
       throw new IllegalArgumentException("must not be empty");
     }
-    try {
-      return Path.of(text);
-    } catch (InvalidPathException e) {
-      throw new IllegalArgumentException("must be a path: " + e.getReason(), e);
-    }
+    return Path.of(text);
   }
 
   private static String cluster(String text) {
@@ -258,35 +243,29 @@ public final class NodeConfigLoader {
     return new ReplicationConfig(
         inlineLimit(),
         values.number("max-change-set-rows", DEFAULT_MAX_CHANGE_SET_ROWS, 100, 1_000_000),
-        Duration.ofMillis(values.number("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000)),
-        Duration.ofMillis(values.number("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000)),
-        values.number("max-row-bytes", DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
+        values.millis("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000),
+        values.millis("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000),
+        values.bytes("max-row-bytes", 1, DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
         values.read("key-blocks", NodeConfigLoader::onOrOff).orElse(true),
         values.number(
             "key-reserve", KeyOwner.LEAST_RESERVE, KeyOwner.LEAST_RESERVE, KeyOwner.MOST_RESERVE),
-        values.read("inserted-twice", NodeConfigLoader::keepBoth).orElse(false),
+        values.word("inserted-twice", "keep-last", "keep-both").equals(Optional.of("keep-both")),
         values.read("replicate-schema", NodeConfigLoader::schemaMode).orElse(SchemaMode.ON),
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),
         values.number("max-removed-rows", DEFAULT_MAX_REMOVED_ROWS, 0, 1_000_000_000),
-        values.read("exclude", NodeConfigLoader::patterns).orElse(TablePatterns.NONE),
-        values.read("verify-every", NodeConfigLoader::often).orElse(DEFAULT_VERIFY_EVERY),
-        values.read("load-extension", NodeConfigLoader::paths).orElse(List.of()),
-        values.read("version-dependent-tables", NodeConfigLoader::replicates));
+        values
+            .read("exclude", text -> TablePatterns.of(Lists.parse(text)))
+            .orElse(TablePatterns.NONE),
+        values.read("verify-every", Durations::parseOrZero).orElse(DEFAULT_VERIFY_EVERY),
+        values.list("load-extension", NodeConfigLoader::path),
+        values.word("version-dependent-tables", "refuse", "replicate").map("replicate"::equals));
   }
 
   /** Format 1 accepted up to 1 MiB. The limit only chooses a route, so a lower one is harmless. */
   private int inlineLimit() {
     int most = kept.any() ? 1 << 20 : MOST_INLINE_BYTES;
     return Math.min(
-        MOST_INLINE_BYTES, values.number("inline-limit", DEFAULT_INLINE_LIMIT, 0, most));
-  }
-
-  private static Duration often(String text) {
-    try {
-      return "0".equals(text) ? Duration.ZERO : Durations.parse(text);
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("must be a duration such as 30m or 24h, or 0", e);
-    }
+        MOST_INLINE_BYTES, values.bytes("inline-limit", 1, DEFAULT_INLINE_LIMIT, 0, most));
   }
 
   private static Duration hold(String text) {
@@ -298,48 +277,20 @@ public final class NodeConfigLoader {
   }
 
   private static boolean onOrOff(String text) {
-    return switch (text) {
-      case "on" -> true;
-      case "off" -> false;
-      default -> throw new IllegalArgumentException("must be on or off");
-    };
+    if (!Booleans.isTrue(text) && !Booleans.isFalse(text)) {
+      throw new IllegalArgumentException("must be on or off");
+    }
+    return Booleans.isTrue(text);
   }
 
   private static SchemaMode schemaMode(String text) {
-    return switch (text) {
-      case "on" -> SchemaMode.ON;
-      case "hold" -> SchemaMode.HOLD;
-      case "off" -> SchemaMode.OFF;
-      default -> throw new IllegalArgumentException("must be on, hold or off");
-    };
-  }
-
-  private static boolean keepBoth(String text) {
-    return switch (text) {
-      case "keep-last" -> false;
-      case "keep-both" -> true;
-      default -> throw new IllegalArgumentException("must be keep-last or keep-both");
-    };
-  }
-
-  private static List<Path> paths(String text) {
-    return Pattern.compile(",").splitAsStream(text).map(name -> path(name.strip())).toList();
-  }
-
-  private static boolean replicates(String text) {
-    return switch (text.toLowerCase(Locale.ROOT)) {
-      case "replicate" -> true;
-      case "refuse" -> false;
-      default -> throw new IllegalArgumentException("must be refuse or replicate");
-    };
-  }
-
-  private static TablePatterns patterns(String text) {
-    List<String> globs = Pattern.compile(",").splitAsStream(text).map(String::strip).toList();
-    if (globs.contains("")) {
-      throw new IllegalArgumentException("must be names or patterns, separated by commas");
+    if (text.equalsIgnoreCase("hold")) {
+      return SchemaMode.HOLD;
     }
-    return TablePatterns.of(globs);
+    if (!Booleans.isTrue(text) && !Booleans.isFalse(text)) {
+      throw new IllegalArgumentException("must be on, hold or off");
+    }
+    return Booleans.isTrue(text) ? SchemaMode.ON : SchemaMode.OFF;
   }
 
   private List<String> notes(List<Member> members, Address bind) {
@@ -353,6 +304,13 @@ public final class NodeConfigLoader {
                             + " replicates; to leave tables out, name them with --exclude"
                             + " PATTERN,... on all nodes")
                         .formatted(given)));
+    for (String pattern : Lists.parse(values.given("exclude").orElse(""))) {
+      if (pattern.matches("(?s).*[\n;].*|[\"'].*")) {
+        notes.add(
+            "option exclude takes %s as one pattern, which probably matches no table; separate patterns by commas, without quotes"
+                .formatted(Escapes.line(pattern)));
+      }
+    }
     if (members.size() == 1
         && bind.isWildcard()
         && BootstrapMembers.address(members.get(0)).isLoopback()) {

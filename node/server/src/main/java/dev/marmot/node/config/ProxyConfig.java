@@ -5,9 +5,7 @@ import dev.marmot.node.units.Sizes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,17 +87,18 @@ public record ProxyConfig(
     Routing routing =
         new Routing(
             values
-                .read("proxy-forward", ProxyConfig::forwardsAll)
+                .word("proxy-forward", "writes", "all")
+                .map("all"::equals)
                 .orElse(values.given("exec").isPresent()),
-            list(values, "proxy-write-paths", ProxyConfig::path),
-            list(values, "proxy-read-paths", ProxyConfig::path));
+            values.list("proxy-write-paths", ProxyConfig::path),
+            values.list("proxy-read-paths", ProxyConfig::path));
     Bounds bounds =
         new Bounds(
             values.read("proxy-hold", ProxyConfig::time).orElse(DEFAULT_HOLD),
             values.read("proxy-timeout", ProxyConfig::time).orElse(DEFAULT_TIMEOUT),
             values.read("proxy-max-body", Sizes::parse).orElse(Long.MAX_VALUE),
             values.number("proxy-max-connections", DEFAULT_CONNECTIONS, 1, MOST_CONNECTIONS));
-    List<Subnet> trusted = list(values, "proxy-trust", Subnet::parse);
+    List<Subnet> trusted = values.list("proxy-trust", Subnet::parse);
     return listen.flatMap(
         from -> application.map(to -> new ProxyConfig(from, to, routing, bounds, trusted)));
   }
@@ -122,17 +121,12 @@ public record ProxyConfig(
     return to;
   }
 
-  private static boolean forwardsAll(String text) {
-    return switch (text.toLowerCase(Locale.ROOT)) {
-      case "all" -> true;
-      case "writes" -> false;
-      default -> throw new IllegalArgumentException("must be one of writes, all");
-    };
-  }
-
   private static Pattern path(String glob) {
     if (!glob.startsWith("/") && !glob.startsWith("*")) {
       throw new IllegalArgumentException("must be paths that start with / or *, such as /oauth/*");
+    }
+    if (glob.matches("(?s).*\\s.*")) {
+      throw new IllegalArgumentException("must be paths without blanks, separated by commas");
     }
     return Pattern.compile(
         Stream.of(glob.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")),
@@ -145,18 +139,5 @@ public record ProxyConfig(
       throw new IllegalArgumentException("must be from 100ms to 24h");
     }
     return time;
-  }
-
-  private static <T> List<T> list(ConfigValues values, String option, Function<String, T> reader) {
-    return values
-        .read(
-            option,
-            text ->
-                Stream.of(text.split(",", -1))
-                    .map(String::strip)
-                    .filter(item -> !item.isEmpty())
-                    .map(reader)
-                    .toList())
-        .orElse(List.of());
   }
 }

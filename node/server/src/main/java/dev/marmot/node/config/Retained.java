@@ -17,7 +17,8 @@ public final class Retained {
     conflictRows =
         values.number("max-conflicts", StoreOptions.DEFAULT_CONFLICT_ROWS, 100, Integer.MAX_VALUE);
     conflictArchiveMb =
-        values.number("max-conflict-archive-mb", DEFAULT_CONFLICT_ARCHIVE_MB, 1, Integer.MAX_VALUE);
+        values.bytes(
+            "max-conflict-archive-mb", 1 << 20, DEFAULT_CONFLICT_ARCHIVE_MB, 1, Integer.MAX_VALUE);
   }
 
   /** What a raft log keeps for nodes that lag behind. */

@@ -1,12 +1,9 @@
 package dev.marmot.node.config;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
@@ -40,22 +37,10 @@ public record Settings(Map<String, Setting> all) {
     String file =
         options.getOrDefault(
             NodeOptions.CONFIG, environment.getOrDefault(variable(NodeOptions.CONFIG), ""));
-    Map<String, String> inFile = file.isEmpty() ? Map.of() : ConfigFile.read(Path.of(file));
-    Set<String> names = NodeOptions.names();
+    Map<String, String> inFile = file.isEmpty() ? Map.of() : ConfigFile.read(Path.of(file), hint);
     Map<String, Setting> all = new HashMap<>();
-    List<ConfigFault> unknown = new ArrayList<>();
-    inFile.forEach(
-        (name, value) -> {
-          all.put(name, new Setting(value, file));
-          if (!names.contains(name)) {
-            unknown.add(
-                new ConfigFault(name, "is not an option of marmot run" + hint.apply(name), value));
-          }
-        });
-    if (!unknown.isEmpty()) {
-      throw new InvalidConfigException(unknown);
-    }
-    for (String name : names) {
+    inFile.forEach((name, value) -> all.put(name, new Setting(value, file)));
+    for (String name : NodeOptions.names()) {
       String variable = variable(name);
       String value = environment.get(variable);
       if (value != null) {

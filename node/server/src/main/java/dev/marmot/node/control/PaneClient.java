@@ -1,8 +1,10 @@
 package dev.marmot.node.control;
 
+import com.google.protobuf.Message;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.BarrierReply;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ChangesReply;
@@ -50,6 +52,7 @@ public final class PaneClient implements AutoCloseable {
   private final Address pane;
   private final InetSocketAddress resolved;
   private final Optional<ClientTls> tls;
+  private volatile boolean escapes;
 
   private PaneClient(
       Vertx vertx,
@@ -176,10 +179,20 @@ public final class PaneClient implements AutoCloseable {
       throw faults.nobody(); // certainly not sent, which the failure of a call would not say
     }
     try {
-      return method.apply(stub.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
+      return shown(method.apply(stub.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)));
     } catch (StatusRuntimeException e) {
       throw faults.of(e, () -> PaneProbe.look(resolved, tls));
     }
+  }
+
+  /** From now on replies are for a person to read: see {@link Escapes#fields}. */
+  public void escapeReplies() {
+    escapes = true;
+  }
+
+  @SuppressWarnings("unchecked") // a message's builder builds the same type
+  private <T> T shown(T reply) {
+    return escapes && reply instanceof Message message ? (T) Escapes.fields(message) : reply;
   }
 
   @Override

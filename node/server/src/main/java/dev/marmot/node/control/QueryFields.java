@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
 import java.util.List;
 import java.util.function.Function;
@@ -33,7 +34,8 @@ final class QueryFields {
           String least = field.getType() == FieldDescriptor.Type.UINT32 ? " from 0" : "";
           throw invalid(name, "must be a whole number%s (got %s)".formatted(least, text), e);
         } catch (IllegalArgumentException e) {
-          throw invalid(name, String.valueOf(e.getMessage()), e);
+          String why = String.valueOf(e.getMessage());
+          throw invalid(name, field.isRepeated() ? why : why + " (got " + text + ")", e);
         }
       }
     }
@@ -59,16 +61,9 @@ final class QueryFields {
     return switch (field.getType()) {
       case UINT32 -> Integer.parseUnsignedInt(text);
       case UINT64 -> Long.parseLong(text);
-      case BOOL -> flag(text);
+      case BOOL -> Booleans.parse(text);
       case STRING -> text;
       default -> throw new IllegalStateException("no parameter can be " + field);
     };
-  }
-
-  private static boolean flag(String text) {
-    if (!text.equals("true") && !text.equals("false")) {
-      throw new IllegalArgumentException("must be true or false (got " + text + ")");
-    }
-    return text.equals("true");
   }
 }

@@ -2,13 +2,15 @@ package dev.marmot.node.discovery;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.Search;
+import dev.marmot.node.text.TextFiles;
+import dev.marmot.node.units.Lists;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
@@ -36,15 +38,7 @@ final class Lookup {
                 .map(found -> new Address(found.getHostAddress(), search.port()))
                 .toList();
         case SRV -> services(search.name());
-        case FILE ->
-            Files.readAllLines(Path.of(search.name())).stream()
-                .map(line -> line.replaceFirst("#.*", "").strip().replaceFirst("^[0-9]+@", ""))
-                .filter(line -> !line.isEmpty())
-                .map(
-                    line ->
-                        Address.parse(
-                            line.matches(".*:[0-9]+") ? line : line + ":" + search.port()))
-                .toList();
+        case FILE -> listed(search);
       };
     } catch (UnknownHostException | NamingException e) {
       throw new IOException("%s does not resolve (%s)".formatted(search, e.getMessage()), e);
@@ -53,6 +47,23 @@ final class Lookup {
     } catch (IllegalArgumentException e) {
       throw new IOException("an entry of %s %s".formatted(search, e.getMessage()), e);
     }
+  }
+
+  private static List<Address> listed(Search search) throws IOException {
+    List<Address> addresses = new ArrayList<>();
+    List<String> lines = TextFiles.read(Path.of(search.name())).lines().toList();
+    for (int at = 0; at < lines.size(); at++) {
+      for (String entry : Lists.parse(lines.get(at).replaceFirst("(?s)#.*", ""))) {
+        String host = entry.replaceFirst("^[0-9]+@", "");
+        try {
+          addresses.add(
+              Address.parse(host.matches(".*:[0-9]+") ? host : host + ":" + search.port()));
+        } catch (IllegalArgumentException e) {
+          throw new IllegalArgumentException("in line %d %s".formatted(at + 1, e.getMessage()), e);
+        }
+      }
+    }
+    return addresses;
   }
 
   /** RFC 2782. The JDK keeps none of these answers, and asks again over TCP when one is cut off. */

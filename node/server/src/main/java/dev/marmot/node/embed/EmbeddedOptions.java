@@ -7,6 +7,7 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
+import dev.marmot.node.units.Booleans;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
     Map<String, String> values =
         new TreeMap<>(Settings.read(options, environment, name -> "").values());
     String second = Objects.requireNonNullElse(values.remove(SECOND_SQLITE), "false");
-    if (!second.matches("true|false")) {
+    if (!Booleans.isTrue(second) && !Booleans.isFalse(second)) {
       throw new InvalidConfigException(
           List.of(new ConfigFault(SECOND_SQLITE, "must be true or false", second)));
     }
@@ -68,6 +69,6 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
         warnings.add("option %s is unknown and ignored; see `marmot run --help`".formatted(name));
       }
     }
-    return new EmbeddedOptions(config, second.equals("true"), List.copyOf(warnings));
+    return new EmbeddedOptions(config, Booleans.isTrue(second), List.copyOf(warnings));
   }
 }

@@ -80,6 +80,10 @@ public final class ApplicationCommand {
 
   /** Turns Marmot's environment into the application's. */
   void prepare(Map<String, String> environment, long term) {
+    String locale = environment.remove("MARMOT_LC_ALL"); // what the launcher replaced
+    if (locale != null) {
+      environment.compute("LC_ALL", (name, launchers) -> locale.isEmpty() ? null : locale);
+    }
     environment
         .keySet()
         .removeIf(

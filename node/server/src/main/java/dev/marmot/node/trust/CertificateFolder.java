@@ -183,7 +183,7 @@ public record CertificateFolder(Path directory) {
 
   private static GeneralName name(String host) {
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
-    if (address == null && !host.matches("[A-Za-z0-9][A-Za-z0-9.-]*")) {
+    if (address == null && !host.matches("\\w[\\w.-]*")) {
       throw new IllegalArgumentException(host + " is neither a host name nor an IP address");
     }
     return address == null ? new GeneralName.DNSName(host) : new GeneralName.IPAddress(address);

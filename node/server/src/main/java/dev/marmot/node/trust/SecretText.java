@@ -1,5 +1,6 @@
 package dev.marmot.node.trust;
 
+import dev.marmot.node.text.TextFiles;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,7 +18,7 @@ public final class SecretText {
    * @throws IllegalArgumentException when it cannot be used; says why
    */
   public static Watched<List<byte[]>> watch(Path file) {
-    return new Watched<>(List.of(file), texts -> parse(texts.get(0)));
+    return new Watched<>(List.of(file), SecretText::decode, texts -> parse(texts.get(0)));
   }
 
   /** The same of a text that never changes. */
@@ -25,15 +26,28 @@ public final class SecretText {
     return new Watched<>(List.of(), none -> parse(text));
   }
 
+  /** A secret of random bytes may start as UTF-16 does, and must remain the same secret. */
+  private static String decode(byte[] bytes) {
+    String plain = new String(bytes, StandardCharsets.UTF_8);
+    return isValid(lines(plain)) ? plain : TextFiles.decode(bytes);
+  }
+
+  private static List<String> lines(String text) {
+    return text.replace("\uFEFF", "")
+        .lines()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty())
+        .toList();
+  }
+
+  private static boolean isValid(List<String> lines) {
+    return !lines.isEmpty()
+        && lines.stream().noneMatch(line -> line.length() < LEAST || line.contains(" "));
+  }
+
   private static List<byte[]> parse(String text) {
-    List<String> lines =
-        text.replace("\uFEFF", "")
-            .lines()
-            .map(String::strip)
-            .filter(line -> !line.isEmpty())
-            .toList();
-    if (lines.isEmpty()
-        || lines.stream().anyMatch(line -> line.length() < LEAST || line.contains(" "))) {
+    List<String> lines = lines(text);
+    if (!isValid(lines)) {
       throw new IllegalArgumentException(
           "must have at least %d characters and no blank; make one with `openssl rand -hex 32`"
               .formatted(LEAST));

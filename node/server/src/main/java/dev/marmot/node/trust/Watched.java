@@ -1,11 +1,9 @@
 package dev.marmot.node.trust;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.marmot.node.text.TextFiles;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -23,9 +21,9 @@ import org.slf4j.LoggerFactory;
 public final class Watched<T> {
   private static final Logger log = LoggerFactory.getLogger(Watched.class);
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final int MOST_BYTES = 1 << 20;
 
   private final List<Path> files;
+  private final Function<byte[], String> decoder;
   private final Function<List<String>, T> parser;
 
   @GuardedBy("this")
@@ -47,9 +45,14 @@ public final class Watched<T> {
    * @throws IllegalArgumentException when they cannot be used; says why, and nothing of their texts
    */
   Watched(List<Path> files, Function<List<String>, T> parser) {
+    this(files, TextFiles::decode, parser);
+  }
+
+  Watched(List<Path> files, Function<byte[], String> decoder, Function<List<String>, T> parser) {
+    this.decoder = decoder;
     this.files = List.copyOf(files);
     this.parser = parser;
-    this.texts = files.stream().map(Watched::read).toList();
+    this.texts = files.stream().map(Watched::bytes).map(decoder).toList();
     this.value = parser.apply(texts);
   }
 
@@ -75,7 +78,7 @@ public final class Watched<T> {
     }
     looked = System.nanoTime();
     try {
-      List<String> now = files.stream().map(Watched::read).toList();
+      List<String> now = files.stream().map(Watched::bytes).map(decoder).toList();
       if (!now.equals(texts)) {
         value = parser.apply(now);
         texts = now;
@@ -94,12 +97,12 @@ public final class Watched<T> {
   }
 
   static String read(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MOST_BYTES + 1);
-      if (bytes.length > MOST_BYTES) {
-        throw new IllegalArgumentException(file + " is larger than 1 MiB");
-      }
-      return new String(bytes, StandardCharsets.UTF_8);
+    return TextFiles.decode(bytes(file));
+  }
+
+  private static byte[] bytes(Path file) {
+    try {
+      return TextFiles.bytes(file, TextFiles.DEFAULT_MEBIBYTES);
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot be read: " + FileFaults.advice(e), e);
     }

@@ -52,6 +52,6 @@ class ExecConfigTest {
   void listInFile_isRefused(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve("marmot.yaml"), "exec: [gitea, web]");
 
-    assertThatThrownBy(() -> ConfigFile.read(file)).hasMessageContaining("not a list");
+    assertThatThrownBy(() -> ConfigFile.read(file, name -> "")).hasMessageContaining("not a list");
   }
 }

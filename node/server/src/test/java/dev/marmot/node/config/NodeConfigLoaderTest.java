@@ -140,8 +140,8 @@ class NodeConfigLoaderTest {
             "max-log-entries: must be a whole number from 16 to 2147483647 (got -1)",
             "follow: must be true or false (got maybe)",
             "cluster: must be 1 to 63 letters, digits, dots, dashes or underscores (got a b)",
-            "inline-limit: must be a whole number from 0 to 262144 (got x)",
-            "verify-every: must be a duration such as 30m or 24h, or 0 (got often)",
+            "inline-limit: must be a whole number from 0 to 262144, or such a size with a unit like MiB (got x)",
+            "verify-every: must be a duration such as 500ms, 30s, 1h30m or 7d (got often)",
             "schema-max-hold: must be at least 10ms (got 9ms)",
             "raft-path: must not be empty (got nothing)",
             "advertise: must be an address that the other nodes can reach (got 0.0.0.0:1)",
@@ -283,8 +283,14 @@ class NodeConfigLoaderTest {
   void load_exclude_listsPatterns() {
     NodeConfig config = load("db-path", "f", "node-id", "1", "exclude", "Sessions, cache_*");
     assertThat(config.replication().excluded().globs()).containsExactly("cache_*", "sessions");
-    assertThat(faults("db-path", "f", "node-id", "1", "exclude", "a,,b"))
-        .containsExactly("exclude: must be names or patterns, separated by commas (got a,,b)");
+    assertThat(
+            load("db-path", "f", "node-id", "1", "exclude", "a,,b")
+                .replication()
+                .excluded()
+                .globs())
+        .containsExactly("a", "b");
+    assertThat(load("db-path", "f", "node-id", "1", "exclude", "a\nb").notes())
+        .anyMatch(note -> note.contains("takes a\\nb as one pattern"));
     assertThat(faults("db-path", "f", "node-id", "1", "exclude", "[a"))
         .containsExactly(
             "exclude: must close its bracket, as in [abc]; to mean the bracket itself write [[]"

@@ -81,6 +81,18 @@ class SupervisorTest {
   }
 
   @Test
+  void environment_hasTheLocaleThatTheLauncherReplaced() {
+    Map<String, String> unset = new HashMap<>(Map.of("LC_ALL", "C.UTF-8", "MARMOT_LC_ALL", ""));
+    Map<String, String> set = new HashMap<>(Map.of("LC_ALL", "C.UTF-8", "MARMOT_LC_ALL", "C"));
+
+    command("true", Duration.ofSeconds(1)).prepare(unset, 1);
+    command("true", Duration.ofSeconds(1)).prepare(set, 1);
+
+    assertThat(unset).doesNotContainKey("LC_ALL");
+    assertThat(set).containsEntry("LC_ALL", "C");
+  }
+
+  @Test
   void handover_waitsForItsStepAndForTheApplication() throws Exception {
     supervise(POLITE);
     access.become(WriterRole.PRIMARY, 1, true);
