@@ -1,6 +1,7 @@
 package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.handler.KeyWatch;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
@@ -187,7 +188,8 @@ final class Assembly {
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
     RegularVerify verify = verify(raft, replicator, opened.readings());
-    NodeHealth health = parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify)));
+    NodeHealth health =
+        parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify, meters)));
     late.health().complete(health);
     NodeControl control =
         late.is(
@@ -277,13 +279,16 @@ final class Assembly {
   }
 
   /** What a ready node tells, too. */
-  private Supplier<List<String>> warnings(NodeParts node, Opened opened, RegularVerify verify) {
+  private Supplier<List<String>> warnings(
+      NodeParts node, Opened opened, RegularVerify verify, Meters meters) {
     SchemaWatch schemas = opened.schemas();
     Rediscovery search = parts.add(new Rediscovery(config, node.raft(), node.peers()));
     if (!config.replication().schema().replicates()) {
       schemas.start(node.raft()); // else files that differ are on their way to one schema
     }
     SchemaView schema = node.store().schema();
+    KeyWatch keys = parts.add(new KeyWatch(self, meters.registry()));
+    keys.start(node.store());
     return () ->
         Stream.of(
                 schemas.warnings(),
@@ -292,6 +297,7 @@ final class Assembly {
                 opened.availability().warnings(),
                 search.warnings(),
                 schema.warnings(),
+                keys.warnings(),
                 node.store().kept().archiveWarnings(),
                 config.warnings(Instant.now()))
             .flatMap(List::stream)

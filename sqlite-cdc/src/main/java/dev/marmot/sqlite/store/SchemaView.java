@@ -26,6 +26,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -65,6 +66,11 @@ public final class SchemaView implements SchemaPreview {
     schema.all().forEach(table -> tables.put(table.name(), Optional.empty()));
     schema.refused().forEach(table -> tables.put(table.table(), Optional.of(table.reason())));
     return tables;
+  }
+
+  /** The key after which SQLite goes on, for each replicated table that has a sequence. */
+  public Map<String, Long> sequences() {
+    return current.sides().status().withSchema("read the sequences", LargestKeys::read);
   }
 
   /** The newest ordered changes, oldest of them first. */

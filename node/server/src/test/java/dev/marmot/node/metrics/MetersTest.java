@@ -2,6 +2,7 @@ package dev.marmot.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.control.handler.KeyWatch;
 import dev.marmot.node.exec.ApplicationMeters;
 import dev.marmot.node.proxy.ProxyMeters;
 import dev.marmot.node.reference.ReferencePage;
@@ -15,6 +16,7 @@ import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinkStatus;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.LogRow;
 import java.nio.file.Path;
 import java.util.List;
@@ -114,6 +116,7 @@ class MetersTest {
   void reference() {
     var unused = new ApplicationMeters(meters.registry());
     var unusedProxy = new ProxyMeters(meters.registry());
+    new KeyWatch(new NodeId(1), meters.registry()).close();
     arrives(2, 1);
     Map<String, String> types =
         Pattern.compile("# TYPE (\\S+) (\\S+)")

@@ -1,0 +1,29 @@
+package dev.marmot.sqlite.store;
+
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Reads how far the keys of the replicated tables have got. Pure functions. */
+final class LargestKeys {
+  private LargestKeys() {}
+
+  /** Where a table has several rows in sqlite_sequence, SQLite uses the first. */
+  static Map<String, Long> read(Connection connection, DatabaseSchema schema) throws SQLException {
+    String exists = "SELECT count(*) FROM main.sqlite_schema WHERE name='sqlite_sequence'";
+    if (Statements.number(connection, exists) == 0) {
+      return Map.of();
+    }
+    Map<String, Long> found = new HashMap<>();
+    try (Query query =
+        new Query(connection, "SELECT name,seq FROM main.sqlite_sequence ORDER BY rowid")) {
+      query.forEach(row -> found.putIfAbsent(row.text(0), row.number(1)));
+    }
+    found.keySet().retainAll(schema.tables().keySet());
+    return Map.copyOf(found);
+  }
+}
