@@ -1,0 +1,74 @@
+"""The command scripts/check-keys."""
+import argparse
+import http.client
+import sqlite3
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Callable
+
+from .. import command
+from ..migrating.single_writer import print_problems
+from . import collisions, growth, outages, seeds
+from .applications import Datasette, Hub, Sequelize
+from .trial import Outcome, Trial
+
+SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
+    "jupyterhub": Hub().check, "datasette": Datasette().check, "sequelize": Sequelize().check,
+    "stopped": outages.stopped, "killed": outages.killed, "bootstrap": outages.bootstrap,
+    "rebuild": collisions.rebuild, "overrun": collisions.overrun, "growth": growth.growth, "seeds": seeds.seeds}
+
+
+def options() -> argparse.ArgumentParser:
+    """Those of scripts/check-keys."""
+    parser: argparse.ArgumentParser = command.parser("check-keys", f"""\
+Inserts on all three nodes of a new cluster with default options, into tables whose keys SQLite chooses.
+
+Every acknowledged row must keep its key and its owner:
+  jupyterhub, datasette, sequelize  an active copy of the application on each node
+  stopped, killed  {outages.ORDERS:,} orders with lines on each node while Marmot does not run
+  bootstrap        while the cluster waits for its last node
+  growth           the nodes take turns; at most {growth.MOST_KEYS_PER_ROW} keys per row
+  seeds            a migration's rows get 1, 2, 3, and a start value holds on all nodes
+A row may be renumbered, but must keep its owner:
+  rebuild          around a table rebuild
+  overrun          statements of many rows, with child rows and a join table
+
+The applications need npm, and Sequelize a C++ compiler and SQLite's headers. Exit code 0: no problem was found.""")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
+    parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
+                        help="where programs other than Python packages are kept between runs (%(default)s)")
+    parser.add_argument("--first-port", type=int, default=31000, metavar="PORT",
+                        help="nodes and applications listen on free loopback ports from here on (%(default)s)")
+    return parser
+
+
+def check(name: str, trial: Trial) -> bool:
+    """Prints the row of one scenario; whether it passed."""
+    begun = time.monotonic()
+    with trial:
+        try:
+            outcome = SCENARIOS[name](trial)
+        except (RuntimeError, OSError, sqlite3.Error, http.client.HTTPException) as e:
+            outcome = Outcome(problems=[f"{type(e).__name__}: {e}"])
+    result = "; ".join(filter(None, ("FAILED" if outcome.problems else "passed", outcome.remark)))
+    print(f"{name:<12}{outcome.rows:>8}{outcome.renumbered:>12}{time.monotonic() - begun:>9.1f}  {result}", flush=True)
+    print_problems(outcome.problems, str(trial.home))
+    return not outcome.problems
+
+
+def main() -> None:
+    """scripts/check-keys."""
+    parser = options()
+    chosen = parser.parse_intermixed_args()
+    if unknown := [name for name in chosen.names if name not in SCENARIOS]:
+        parser.error(f"cannot check {', '.join(unknown)}: choose from {', '.join(SCENARIOS)}")
+    with command.folder(chosen.dir, "check") as home:
+        if any(Path(home).iterdir()):
+            parser.error(f"{home} is not empty, and the scenarios need new clusters: choose another --dir")
+        print(f"{'scenario':<12}{'rows':>8}{'renumbered':>12}{'seconds':>9}  result", flush=True)
+        failed = [name for name in dict.fromkeys(chosen.names or SCENARIOS)
+                  if not check(name, Trial(Path(home, name), chosen.packages.resolve(), chosen.first_port))]
+        if failed:
+            sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")
