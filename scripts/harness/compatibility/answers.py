@@ -1,7 +1,7 @@
 """Compares what an application answered on a cluster with what it answered on a plain file.
 
-One difference is tolerated: AUTOINCREMENT keys have gaps on a cluster (docs/concepts/keys.md). The n-th smallest key of
-a table stands for the n-th smallest on the plain file, in all answers of the run.
+One difference is tolerated: keys that SQLite chooses have gaps on a cluster (docs/concepts/keys.md). The n-th smallest
+key of a table stands for the n-th smallest on the plain file, in all answers of the run.
 """
 from dataclasses import dataclass
 from typing import Callable, Iterator
@@ -11,7 +11,7 @@ Answers = dict[str, object]  # by question: lists, tuples and dictionaries of st
 
 @dataclass(frozen=True, order=True)
 class Key:
-    """A value of an AUTOINCREMENT column."""
+    """A key that SQLite chose."""
     table: str
     value: int
 

@@ -6,7 +6,7 @@ from ..migrating.catalog import ALEMBIC
 from ..migrating.tools import Package
 from ..node import wait
 from ..tools import installed
-from .answers import Answers
+from .answers import Answers, Key
 from .client import Client
 from .driver import PASSWORD, START_LIMIT, Supervisable
 
@@ -60,7 +60,7 @@ class JupyterHub(Supervisable):
         api.json("DELETE", f"/users/{eve}")
         token = api.json("POST", f"/users/{ann}/tokens", {"note": f"laptop {batch}"})
         (self.site.shared / f"token{batch}").write_text(token["token"], encoding="utf-8")
-        return {"users": [user["name"] for user in users], "token": token["id"]}
+        return {"users": [user["name"] for user in users], "token": _token(token["id"])}
 
     def read(self) -> Answers:
         api, browser = self._api(PASSWORD), Client(self.port, "/hub")
@@ -72,8 +72,12 @@ class JupyterHub(Supervisable):
         return {"users": [(user["name"], user["admin"], user["groups"], sorted(user["roles"]))
                           for user in api.get("/users")],
                 "groups": [(group["name"], sorted(group["users"])) for group in api.get("/groups")],
-                "owners of tokens": [(owner["name"], owner["token_id"]) for owner in owners],
+                "owners of tokens": [(owner["name"], _token(owner["token_id"])) for owner in owners],
                 "login": browser.get(f"/api/user?_xsrf={browser.cookie('_xsrf')}")["name"]}
 
     def _api(self, token: str) -> Client:
         return Client(self.port, "/hub/api", {"Authorization": f"token {token}"})
+
+
+def _token(api_id: str) -> Key:
+    return Key("token", int(api_id.removeprefix("a")))

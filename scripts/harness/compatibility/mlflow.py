@@ -4,7 +4,7 @@ from typing import Any
 
 from ..migrating.catalog import ALEMBIC
 from ..tools import installed
-from .answers import Answers
+from .answers import Answers, Key
 from .client import Client
 from .driver import Driver
 
@@ -46,7 +46,7 @@ class MLflow(Driver):
             versions.append(api.json("POST", "/model-versions/create", this | {
                 "name": f"model{batch}", "source": run["artifact_uri"]})["model_version"]["version"])
         api.json("POST", "/registered-models/alias", {"name": f"model{batch}", "alias": "best", "version": versions[0]})
-        return {"experiment": experiment, "model versions": versions}
+        return {"experiment": Key("experiment", int(experiment)), "model versions": versions}
 
     def read(self) -> Answers:
         api = Client(self.port, "/api/2.0/mlflow")
@@ -55,7 +55,7 @@ class MLflow(Driver):
             "experiment_ids": [each["experiment_id"] for each in experiments], "filter": "metrics.loss < 0.4",
             "order_by": ["attributes.run_name"]})["runs"]
         history = api.get(f"/metrics/get-history?metric_key=loss&max_results=100&run_id={runs[0]['info']['run_id']}")
-        return {"experiments": [(each["experiment_id"], each["name"]) for each in experiments],
+        return {"experiments": [(Key("experiment", int(each["experiment_id"])), each["name"]) for each in experiments],
                 "search": [(run["info"]["run_name"], run["info"]["status"], run["data"]) for run in runs],
                 "metric history": sorted((each["step"], each["value"]) for each in history["metrics"]),
                 "artifacts": [Client(self.port).send("GET", _notes(run["info"])) for run in runs],

@@ -46,7 +46,7 @@ class Expected:
 class Outcome:
     """The result on a cluster."""
     problems: list[str]
-    gaps: bool = False  # whether an answer had another AUTOINCREMENT key than on the plain file
+    gaps: bool = False  # whether an answer had another generated key than on the plain file
 
 
 @contextlib.contextmanager

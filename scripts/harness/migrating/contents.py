@@ -5,6 +5,8 @@ import sqlite3
 from collections import Counter
 from dataclasses import dataclass, field
 
+from ..marker import declared
+
 Row = tuple[object, ...]
 Column = tuple[str, str]  # table and column, in lower case
 
@@ -18,7 +20,7 @@ class Table:
     """The rows of a table, a virtual table or a full-text index."""
     columns: list[str]
     rows: list[Row]
-    generated_key: str | None = None  # its AUTOINCREMENT column
+    generated_key: str | None = None  # its AUTOINCREMENT column, by the application's word or by a node's
     references: dict[str, Column] = field(default_factory=dict)  # declared foreign keys, by column
 
 
@@ -89,6 +91,7 @@ def read(path: str) -> Contents:
                 terms = "temp." + quoted(f"{name} terms")
                 db.execute(f"CREATE VIRTUAL TABLE {terms} USING fts5vocab(main, {quoted(name)}, instance)")
                 tables[f"{name.lower()} (full-text index)"] = _select(db, f"* FROM {terms}")
+        schema = {name: declared(sql) for name, sql in schema.items()}
         for pragma in ("user_version", "application_id"):
             schema[f"PRAGMA {pragma}"] = db.execute(f"PRAGMA {pragma}").fetchone()[0]
         return Contents(schema, tables)

@@ -4,9 +4,10 @@ Three differences are not Marmot's fault, and nothing else is tolerated:
 
 * Values that differ between two runs on plain files, such as timestamps and random UUIDs. Only their storage class
   is compared. A value that both runs have in the same column is compared in full.
-* Gaps in AUTOINCREMENT keys. One writer's keys ascend, so the n-th key of the node stands for the n-th key of the
-  plain file, in the table itself and in every column that refers to it by a declared foreign key. A link table's own
-  key is not compared: Django inserts its rows in the order of a set of the linked keys, which the gaps change.
+* Gaps in the keys of tables that have key blocks on the node. One writer's keys ascend, so the n-th key of the node
+  stands for the n-th key of the plain file, in the table itself and in every column that refers to it by a declared
+  foreign key. A link table's own AUTOINCREMENT key is not compared: Django inserts its rows in the order of a set of
+  the linked keys, which the gaps change.
 * The order of a table's constraints, which SQLAlchemy takes from a set.
 """
 import re
@@ -83,7 +84,7 @@ def _without_gaps(found: Contents, plain: Contents) -> Contents:
     keys: dict[Column, dict[object, object]] = {}
     for name, table in found.tables.items():
         key, other = table.generated_key, plain.tables.get(name)
-        if key and other and other.generated_key == key and len(table.rows) == len(other.rows):
+        if key and other and key in other.columns and len(table.rows) == len(other.rows):
             ours, theirs = (sorted(int(str(value)) for value in _values(side, key)) for side in (table, other))
             if all(mine >= expected for mine, expected in zip(ours, theirs)):  # a gap never makes a key smaller
                 keys[name, key] = dict(zip(ours, theirs))

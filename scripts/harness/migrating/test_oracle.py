@@ -3,6 +3,7 @@ import os
 import tempfile
 import unittest
 
+from ..marker import MARKER
 from . import cases, contents
 from .oracle import Oracle
 
@@ -40,6 +41,17 @@ class Comparison(unittest.TestCase):
             INSERT INTO link(a, b) VALUES"""
         self.assertEqual([], _differences(links + "(2, 1), (1, 2)", links + "(1, 2), (2, 1)"))
         self.assertTrue(_differences(links + "(2, 2), (1, 2)", links + "(1, 2), (2, 1)"))
+
+    def test_a_table_that_a_node_marked_has_gaps_and_the_same_schema(self):
+        marked, plain = FAMILY.replace(" AUTOINCREMENT", MARKER), FAMILY.replace(" AUTOINCREMENT", "")
+        self.assertEqual([], _differences(marked.format(9, 30, 30), plain.format(1, 2, 2)))
+        self.assertTrue(_differences(marked.format(9, 30, 9), plain.format(1, 2, 2)))
+
+    def test_the_applications_own_autoincrement_is_part_of_the_schema(self):
+        for other in (MARKER, ""):
+            files = FAMILY.format(1, 2, 2), FAMILY.replace(" AUTOINCREMENT", other).format(1, 2, 2)
+            self.assertTrue(_differences(*files))
+            self.assertTrue(_differences(*reversed(files)))
 
     def test_other_keys_have_no_gaps(self):
         family = FAMILY.replace(" AUTOINCREMENT", "")
