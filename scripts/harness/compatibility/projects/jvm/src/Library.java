@@ -122,7 +122,8 @@ public class Library {
     Book book = review.book;
     return String.join(
         "\t",
-        review.id + " " + review.verdict,
+        "review#" + review.id,
+        review.verdict,
         "book#" + book.id,
         book.title + ", pages: " + book.pages,
         "author#" + book.author.id,
