@@ -9,6 +9,7 @@ from types import SimpleNamespace
 from typing import NamedTuple
 
 from ..cluster import Cluster, new_nodes
+from ..marker import declared
 from ..node import LAUNCHER, wait
 from ..tools import output
 from . import report
@@ -41,8 +42,8 @@ class Seconds(NamedTuple):
 
 
 def _declared(db):
-    return db.execute("SELECT group_concat(sql, ';') FROM (SELECT sql FROM sqlite_schema"
-                      " WHERE tbl_name = 'item' AND type <> 'trigger' AND sql NOT NULL ORDER BY name)").fetchone()[0]
+    return [declared(sql) for (sql,) in db.execute(
+        "SELECT sql FROM sqlite_schema WHERE tbl_name = 'item' AND type <> 'trigger' AND sql NOT NULL ORDER BY name")]
 
 
 def _bystander(home):

@@ -1,6 +1,7 @@
 """What must hold after the migrations."""
 import sqlite3
 
+from ..marker import declared
 from .application import columns
 
 # The columns of `note` before the migrations and after them.
@@ -21,7 +22,7 @@ def schema(path):
     """Everything in a file that a migration can change but rows: name -> text."""
     db = sqlite3.connect(path, timeout=60)
     try:
-        found = {(kind, name): text for kind, name, text in db.execute(
+        found = {(kind, name): declared(text) for kind, name, text in db.execute(
             "SELECT type, name, sql FROM sqlite_schema WHERE substr(name, 1, 9) <> '__marmot_'"
             " AND name NOT LIKE 'sqlite_stat%'"  # what ANALYZE finds out is each file's own
             " AND tbl_name <> ?", (LOCK_TABLE,))}
