@@ -1,11 +1,15 @@
 package dev.marmot.node.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -20,6 +24,8 @@ import org.openqa.selenium.interactions.Actions;
 
 /** A real browser without a screen. Confined to the test's thread. */
 final class Browser implements AutoCloseable {
+  static final Duration SOON = Duration.ofSeconds(30);
+
   private static final Path PICTURES = Path.of("target", "screenshots");
   private static final String AXE = "/META-INF/resources/webjars/axe-core/%s/axe.min.js";
 
@@ -65,8 +71,14 @@ final class Browser implements AutoCloseable {
 
   /** What the page shows in an element; empty while it is not there. */
   String text(String selector) {
-    List<WebElement> found = driver.findElements(By.cssSelector(selector));
-    return found.isEmpty() ? "" : found.get(0).getText();
+    return texts(selector).stream().findFirst().orElse("").strip();
+  }
+
+  /** Waits until an element has a text. */
+  void shows(String selector, String text) {
+    await(selector + " shows " + text)
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(text(selector)).contains(text));
   }
 
   WebElement find(String selector) {
@@ -93,6 +105,20 @@ final class Browser implements AutoCloseable {
     Files.createDirectories(PICTURES);
     byte[] image = driver.getScreenshotAs(OutputType.BYTES);
     Files.write(PICTURES.resolve(name + ".png"), image);
+  }
+
+  /** All texts that the page shows in such elements. */
+  List<String> texts(String selector) {
+    Object found =
+        driver.executeScript(
+            "return [...document.querySelectorAll(arguments[0])].map(one => one.innerText)",
+            selector);
+    return ((List<?>) Objects.requireNonNull(found)).stream().map(String::valueOf).toList();
+  }
+
+  /** Runs JavaScript in the page. */
+  String script(String code) {
+    return String.valueOf(driver.executeScript(code));
   }
 
   /** As high as the page. */

@@ -6,6 +6,8 @@ import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -15,20 +17,28 @@ final class Page {
   private static final String SCRIPT = "text/javascript; charset=utf-8";
   private static final String STYLE = "text/css; charset=utf-8";
 
-  private static final Map<String, PageFile> FILES =
-      Map.of(
-          "/", new PageFile("index.html", HTML),
-          "/app.js", new PageFile("app.js", SCRIPT),
-          "/style.css", new PageFile("style.css", STYLE),
-          "/icon.svg", new PageFile("icon.svg", "image/svg+xml"),
-          "/lib/preact.js", new PageFile("lib/preact.min.umd.js", SCRIPT),
-          "/lib/hooks.js", new PageFile("lib/hooks.umd.js", SCRIPT),
-          "/lib/uplot.js", new PageFile("lib/uPlot.iife.min.js", SCRIPT),
-          "/lib/uplot.css", new PageFile("lib/uPlot.min.css", STYLE));
+  private static final Map<String, PageFile> FILES = files();
 
   private final Map<String, Buffer> contents = new ConcurrentHashMap<>();
 
   private record PageFile(String resource, String type) {}
+
+  private static Map<String, PageFile> files() {
+    Map<String, PageFile> files =
+        new HashMap<>(
+            Map.of(
+                "/", new PageFile("index.html", HTML),
+                "/style.css", new PageFile("style.css", STYLE),
+                "/icon.svg", new PageFile("icon.svg", "image/svg+xml"),
+                "/lib/preact.js", new PageFile("lib/preact.min.umd.js", SCRIPT),
+                "/lib/hooks.js", new PageFile("lib/hooks.umd.js", SCRIPT),
+                "/lib/uplot.js", new PageFile("lib/uPlot.iife.min.js", SCRIPT),
+                "/lib/uplot.css", new PageFile("lib/uPlot.min.css", STYLE)));
+    for (String module : List.of("app", "api", "text", "health", "cluster", "charts", "data")) {
+      files.put("/" + module + ".js", new PageFile(module + ".js", SCRIPT));
+    }
+    return Map.copyOf(files);
+  }
 
   /** Whether anybody may ask for a path: a browser needs it before it can log in. */
   static boolean isOpen(String path) {

@@ -68,7 +68,8 @@ class PageTest {
     assertThat(page.statusCode()).isEqualTo(200);
     assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
         .contains("default-src 'none'", "frame-ancestors 'none'");
-    for (String file : List.of("/app.js", "/style.css", "/lib/preact.js", "/lib/uplot.js")) {
+    for (String file :
+        List.of("/app.js", "/text.js", "/style.css", "/lib/preact.js", "/lib/uplot.js")) {
       assertThat(send(request(file)).statusCode()).as(file).isEqualTo(200);
     }
     assertThat(send(request("/api/v1/stream")).statusCode()).isEqualTo(401);
