@@ -37,7 +37,8 @@ public final class Node implements RunningNode {
   private static final Logger log = LoggerFactory.getLogger(Node.class);
 
   private static final long HAND_OVER_MILLIS = 2_000;
-  private static final long LAST_COMMITS_MILLIS = 5_000;
+  private static final Duration LAST_COMMITS = Duration.ofSeconds(10);
+  private static final long QUORUM_CHECK_MILLIS = 250;
 
   private final Parts parts = new Parts();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -161,17 +162,33 @@ public final class Node implements RunningNode {
    */
   private void sendLastCommits() {
     try {
-      if (control instanceof NodeControl server && server.readiness().ready()) {
-        var unused =
-            server.flush().toCompletableFuture().get(LAST_COMMITS_MILLIS, TimeUnit.MILLISECONDS);
+      if (control instanceof NodeControl server && server.readiness().ready() && !flush(server)) {
+        log.atWarn()
+            .log(
+                "stopping with commits that are not replicated; they are sent after the next start");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException | RuntimeException e) {
+    } catch (ExecutionException | RuntimeException e) {
       log.atWarn()
           .addKeyValue("reason", Failures.reason(e))
-          .log(
-              "stopping with commits that may not be replicated; they are sent after the next start");
+          .log("stopping without sending the last commits");
+    }
+  }
+
+  /** Gives up early if the quorum goes, as when all nodes stop together. */
+  private static boolean flush(NodeControl server) throws InterruptedException, ExecutionException {
+    CompletableFuture<Long> sent = server.flush().toCompletableFuture();
+    long deadline = System.nanoTime() + LAST_COMMITS.toNanos();
+    while (true) {
+      try {
+        var unused = sent.get(QUORUM_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        return true;
+      } catch (TimeoutException e) {
+        if (System.nanoTime() - deadline > 0 || !server.readiness().ready()) {
+          return false;
+        }
+      }
     }
   }
 

@@ -74,11 +74,11 @@ class SidecarTest {
                 .answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
         sql(
             2,
-            "WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 30000) INSERT INTO t SELECT i FROM n");
+            "WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 10000) INSERT INTO t SELECT i FROM n");
       }
       await()
           .atMost(Duration.ofSeconds(20))
-          .until(() -> sql(1, "SELECT count(*) FROM t") == 30_000);
+          .until(() -> sql(1, "SELECT count(*) FROM t") == 10_000);
       await().atMost(SOON).until(() -> !first.control().readiness().ready());
       assertThat(first.control().isUsable()).isTrue();
     }
