@@ -457,7 +457,7 @@
                       <fileset dir="${node.directory}/.." includes="LICENSE,CHANGELOG.md,README.md,docs/**"/>
                     </copy>
                     <copy todir="${dist}/examples">
-                      <fileset dir="${project.basedir}/src/dist" includes="marmot.*,*.yaml,Dockerfile"/>
+                      <fileset dir="${project.basedir}/src/dist" includes="marmot.*,*.yaml,Dockerfile,helm/**"/>
                     </copy>
                   </target>
                 </configuration>

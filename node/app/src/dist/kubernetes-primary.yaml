@@ -1,5 +1,5 @@
 # An application that runs only on the primary, under Marmot's supervision and behind its proxy.
-# Its image must contain Marmot:
+# Its image must contain Marmot, and rclone if there is a remote snapshot store:
 #   FROM shop
 #   COPY --from=marmot /opt/marmot /opt/marmot
 apiVersion: v1
@@ -41,15 +41,18 @@ spec:
   serviceName: shop-nodes
   replicas: 3
   podManagementPolicy: Parallel
+  minReadySeconds: 10
   selector:
     matchLabels: {app: shop}
   template:
     metadata:
       labels: {app: shop}
     spec:
-      securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
-      # Covers open requests, --exec-grace and the handover.
-      terminationGracePeriodSeconds: 30
+      # Without OnRootMismatch, every mount would open Marmot's private files to the group.
+      securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+      enableServiceLinks: false
+      # Covers preStop, open requests, --exec-grace and the handover.
+      terminationGracePeriodSeconds: 45
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -62,6 +65,7 @@ spec:
           command: [/opt/marmot/bin/marmot, run, --node-id, from-hostname]
           env:
             - {name: MARMOT_DB_PATH, value: /data/shop.db}
+            - {name: MARMOT_CREATE_DB, value: "true"}
             - {name: MARMOT_WRITERS, value: primary}
             - {name: MARMOT_EXEC, value: "shop serve --listen 127.0.0.1:3000"}
             - {name: MARMOT_PROXY, value: "0.0.0.0:8080"}
@@ -79,8 +83,12 @@ spec:
             - {name: pane, containerPort: 6010}
             - {name: proxy, containerPort: 8080}
           # Do not probe the application: it does not run on standbys.
-          livenessProbe: {httpGet: {path: /healthz, port: pane}, initialDelaySeconds: 30}
-          readinessProbe: {httpGet: {path: /readyz, port: pane}, periodSeconds: 2, failureThreshold: 5}
+          startupProbe: {httpGet: {path: /healthz, port: pane}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150}
+          livenessProbe: {httpGet: {path: /healthz, port: pane}, timeoutSeconds: 5, failureThreshold: 6}
+          # Without a quorum there is no primary, so this pod cannot serve.
+          readinessProbe: {httpGet: {path: /readyz, port: pane}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5}
+          # The proxy keeps listening until the Service has dropped this pod.
+          lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: files, mountPath: /files}

@@ -1,4 +1,4 @@
-# Marmot as a sidecar of an application whose SQLite file is /data/shop.db.
+# Marmot as a sidecar of an application whose SQLite file is /data/shop.db. Needs Kubernetes 1.29.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,6 +11,25 @@ spec:
   ports:
     - {name: raft, port: 8610}
 ---
+# For clients. It lists only ready pods.
+apiVersion: v1
+kind: Service
+metadata:
+  name: shop-http
+spec:
+  selector: {app: shop}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: shop
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: shop}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -19,25 +38,35 @@ spec:
   serviceName: shop
   replicas: 3
   podManagementPolicy: Parallel
+  minReadySeconds: 10
   selector:
     matchLabels: {app: shop}
   template:
     metadata:
       labels: {app: shop}
     spec:
-      securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000}
+      # Without OnRootMismatch, every mount would open Marmot's private files to the group.
+      securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
       # Lets Marmot see the application's open transactions, and wait for them.
       shareProcessNamespace: true
-      terminationGracePeriodSeconds: 20
-      containers:
-        - name: application
-          image: shop
-          volumeMounts: [{name: data, mountPath: /data}]
+      enableServiceLinks: false
+      # Shared by both containers: 30 s for the application, then Marmot sends its last commits.
+      terminationGracePeriodSeconds: 45
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: shop}
+      initContainers:
+        # A native sidecar: it starts before the application, and stops after it.
         - name: marmot
+          restartPolicy: Always
           image: marmot
           command: [marmot, run, --node-id, from-hostname]
           env:
             - {name: MARMOT_DB_PATH, value: /data/shop.db}
+            - {name: MARMOT_CREATE_DB, value: "true"}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             # The first three pods bootstrap the cluster; additional pods join it.
@@ -50,10 +79,25 @@ spec:
           ports:
             - {name: raft, containerPort: 8610}
             - {name: pane, containerPort: 6010}
-          livenessProbe: {httpGet: {path: /healthz, port: pane}, initialDelaySeconds: 30}
-          readinessProbe: {httpGet: {path: /readyz, port: pane}}
+          # The application waits for its file, for up to a day, but not for a quorum.
+          startupProbe: {httpGet: {path: /usable, port: pane}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
+          # /readyz would take every pod out of service when the quorum is lost.
+          readinessProbe: {httpGet: {path: /usable, port: pane}, periodSeconds: 5, timeoutSeconds: 5}
+          livenessProbe: {httpGet: {path: /healthz, port: pane}, timeoutSeconds: 5, failureThreshold: 6}
           resources: {requests: {memory: 256Mi, cpu: 100m}}
+          securityContext: {readOnlyRootFilesystem: true}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: tmp, mountPath: /tmp}
+      containers:
+        - name: application
+          image: shop
+          ports:
+            - {name: http, containerPort: 3000}
+          readinessProbe: {tcpSocket: {port: http}}
           volumeMounts: [{name: data, mountPath: /data}]
+      volumes:
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -22,15 +22,23 @@ class InterfaceTermsTest {
   /** String literals of one word are mostly identifiers, so only phrases are checked. */
   @Test
   void webUi() {
-    assertStandardTerms(
-        "node/server/src/main/resources/pane/app.js",
-        "(?:\"[^\" \\n]*\"|(\"[^\"\\n]*\"|`[^`\\n]*`))");
+    for (Path file :
+        SourceTree.files(path -> path.matches("node/server/src/main/resources/pane/\\w+\\.js"))) {
+      assertStandardTerms(file.toString(), "(?:\"[^\" \\n]*\"|(\"[^\"\\n]*\"|`[^`\\n]*`))");
+    }
   }
 
   @Test
   void packagedFiles() {
     for (String file :
-        List.of("marmot.yaml", "marmot.service", "kubernetes.yaml", "compose.yaml", "Dockerfile")) {
+        List.of(
+            "marmot.yaml",
+            "marmot.service",
+            "kubernetes.yaml",
+            "kubernetes-primary.yaml",
+            "helm/marmot/values.yaml",
+            "compose.yaml",
+            "Dockerfile")) {
       assertStandardTerms("node/app/src/dist/" + file, "# (.*)");
     }
   }

@@ -1,0 +1,1 @@
+"""The Helm chart and the Kubernetes examples, checked without a Kubernetes cluster."""
