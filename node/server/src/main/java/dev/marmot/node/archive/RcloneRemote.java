@@ -1,10 +1,13 @@
 package dev.marmot.node.archive;
 
+import dev.marmot.node.trust.UrlSecrets;
+import dev.marmot.node.units.UrlAuthority;
 import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The URL of a store in the words of rclone. Immutable.
@@ -21,32 +24,54 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
     if (text.matches(CONFIGURED + "\\w[\\w-]*:.+")) {
       return new RcloneRemote(text, "", text.substring(CONFIGURED.length()), Map.of());
     }
-    URI url = URI.create(text);
-    String user = Objects.requireNonNullElse(url.getUserInfo(), "");
-    if (!url.getScheme().matches("s3|sftp|webdavs?") || url.getHost() == null) {
+    URI url = UrlSecrets.parse(text);
+
+    if (!String.valueOf(url.getScheme()).matches("s3|sftp|webdavs?")
+        || url.getAuthority() == null) {
       throw new IllegalArgumentException(
           "must be a directory, s3://BUCKET/PATH, sftp://USER@HOST/PATH, webdavs://USER@HOST/PATH or rclone:REMOTE:PATH");
     }
     Map<String, String> given = query(url);
-    if (user.contains(":")
-        || given.keySet().stream().anyMatch(name -> name.matches(".*(secret|pass|token|pem).*"))) {
+    UrlAuthority server = UrlAuthority.of(url);
+    if (server.user().contains(":")) {
       throw new IllegalArgumentException(
-          "must have no secret in it: set AWS_SECRET_ACCESS_KEY or " + RcloneStore.PASSWORD);
+          "must have no secret in it: set "
+              + (url.getScheme().equals("s3")
+                  ? "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+                  : RcloneStore.PASSWORD));
     }
-    return of(url, user, given);
+    RcloneRemote remote = of(url, server, new HashMap<>(given));
+    given.forEach(remote::refuseSecret);
+    return remote;
+  }
+
+  /** A URL shows in the process list, in logs and in the status. */
+  private void refuseSecret(String setting, String value) {
+    if (UrlSecrets.isSecret(setting, value)) {
+      String place =
+          switch (setting) {
+            case "pass" -> RcloneStore.PASSWORD;
+            case "secret_access_key" -> "AWS_SECRET_ACCESS_KEY";
+            case "session_token" -> "AWS_SESSION_TOKEN";
+            default -> variable(setting);
+          };
+      throw new IllegalArgumentException(
+          "must have no secret in it: set %s in place of %s".formatted(place, setting));
+    }
   }
 
   /** What is given counts more than what is usual. */
-  private static RcloneRemote of(URI url, String user, Map<String, String> given) {
+  private static RcloneRemote of(URI url, UrlAuthority server, Map<String, String> given) {
+    String user = server.user();
     String text = url.toString();
-    String port = url.getPort() < 0 ? "" : ":" + url.getPort();
+    String port = server.port() < 0 ? "" : ":" + server.port();
     RcloneRemote usual =
         switch (url.getScheme()) {
           case "s3" ->
               new RcloneRemote(
                   text,
                   "s3",
-                  url.getHost() + url.getPath(),
+                  server.host() + url.getPath(),
                   Map.of(
                       "env_auth",
                       "true",
@@ -61,7 +86,7 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
                   url.getPath(),
                   Map.of(
                       "host",
-                      url.getHost(),
+                      server.host(),
                       "port",
                       port.isEmpty() ? "22" : port.substring(1),
                       "user",
@@ -79,7 +104,7 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
                   url.getPath(),
                   Map.of(
                       "url",
-                      url.getScheme().replace("webdav", "http") + "://" + url.getHost() + port,
+                      url.getScheme().replace("webdav", "http") + "://" + server.host() + port,
                       "user",
                       user));
         };
@@ -91,16 +116,20 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
   private static Map<String, String> query(URI url) {
     Map<String, String> settings = new HashMap<>();
     if (url.getQuery() != null) {
-      for (String setting : url.getQuery().split("&", -1)) {
+      for (String setting : url.getRawQuery().split("&", -1)) {
         String[] pair = setting.split("=", 2);
         if (pair.length < 2) {
           throw new IllegalArgumentException(
               "must have its settings as in ?region=eu-west-1&acl=private");
         }
-        settings.put(pair[0].replace('-', '_'), pair[1]);
+        settings.put(decode(pair[0]).replace('-', '_').toLowerCase(Locale.ROOT), decode(pair[1]));
       }
     }
     return settings;
+  }
+
+  private static String decode(String text) {
+    return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
   /** Where rclone reads a setting in its environment. */

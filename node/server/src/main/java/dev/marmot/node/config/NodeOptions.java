@@ -12,6 +12,7 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SCHEMA_MAX_HOLD;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SHARDS;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
 
+import dev.marmot.node.trust.UrlSecrets;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ public final class NodeOptions {
 
   /** The value of an option as logs and reports show it: a command line may hold secrets. */
   public static String shown(String name, String value) {
-    return name.equals(ExecConfig.OPTION) ? "set" : value;
+    return name.equals(ExecConfig.OPTION) ? "set" : UrlSecrets.mask(value);
   }
 
   /** Applies {@link #shown(String, String)} to each. */

@@ -1,5 +1,6 @@
 package dev.marmot.node.control;
 
+import dev.marmot.node.trust.UrlSecrets;
 import java.net.InetAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -34,7 +35,8 @@ record Audit(String who, InetAddress from) {
   }
 
   /** Nobody writes lines or fields of his own. */
-  private static String plain(String text) {
+  private static String plain(String given) {
+    String text = UrlSecrets.mask(given);
     return text.substring(0, Math.min(text.length(), MOST_CHARACTERS))
         .replaceAll("\\p{Cc}", "?")
         .replace('"', '\'');

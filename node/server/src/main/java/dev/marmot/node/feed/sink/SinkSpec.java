@@ -2,6 +2,7 @@ package dev.marmot.node.feed.sink;
 
 import dev.marmot.node.feed.event.EventFilter;
 import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.trust.UrlSecrets;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,7 +53,7 @@ public record SinkSpec(String name, URI url, Map<String, String> options) {
         throw new IllegalArgumentException(pair[0] + ": must be given once, as OPTION=VALUE");
       }
     }
-    SinkSpec spec = new SinkSpec(words[0], URI.create(words[1]), options);
+    SinkSpec spec = new SinkSpec(words[0], UrlSecrets.parse(words[1]), options);
     spec.check();
     return spec;
   }
@@ -151,5 +152,10 @@ public record SinkSpec(String name, URI url, Map<String, String> options) {
     new TreeMap<>(options)
         .forEach((option, value) -> text.append(' ').append(option).append('=').append(value));
     return text.toString();
+  }
+
+  @Override
+  public String toString() {
+    return name + " " + target();
   }
 }
