@@ -107,7 +107,8 @@ final class FeedCommand {
         description =
             "All sinks: from (snapshot, oldest, now or a position), tables, omit, hash,"
                 + " operations, format, node. Files: rotate-size, rotate-age, compress, fsync."
-                + " NATS: subject, stream, shards, replicas. Webhooks: batch, timeout.")
+                + " NATS: subject, stream, shards, replicas. Webhooks: batch, timeout."
+                + " TLS: ca, cert, key.")
     private List<String> options = new ArrayList<>();
 
     AddSink(Environment environment) {

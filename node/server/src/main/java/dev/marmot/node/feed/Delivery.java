@@ -5,6 +5,7 @@ import dev.marmot.node.feed.event.EventFilter;
 import dev.marmot.node.feed.event.EventWriter;
 import dev.marmot.node.feed.event.FeedStart;
 import dev.marmot.node.feed.sink.ChangeSink;
+import dev.marmot.node.feed.sink.DeliveryException;
 import dev.marmot.node.feed.sink.SinkContext;
 import dev.marmot.node.feed.sink.SinkSpec;
 import dev.marmot.proto.v1.SinkState;
@@ -22,6 +23,7 @@ final class Delivery {
   private final SinkSpec spec;
   private final Duty duty;
   private final SinkContext context;
+  private final BatchLimit limit = new BatchLimit(System::nanoTime);
   private ChangeSink sink;
 
   Delivery(FeedParts parts, SinkSpec spec, Duty duty) {
@@ -77,9 +79,10 @@ final class Delivery {
       do {
         duty.check();
         cursor.check();
-        left =
-            left.subList(
-                offer(left.subList(0, Math.min(left.size(), sink.mostEvents()))), left.size());
+        if (!duty.awaitRetryTime()) {
+          continue;
+        }
+        left = left.subList(offer(limit.first(left, sink.mostEvents())), left.size());
       } while (!left.isEmpty());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -97,10 +100,18 @@ final class Delivery {
     try {
       sink.write(events);
       duty.succeeded();
+      limit.accepted();
       return events.size();
     } catch (IOException | RuntimeException e) {
       sink.close();
       sink = spec.create(context);
+      if (e instanceof DeliveryException refusal) {
+        limit.refused(events, refusal.blame());
+        duty.retryAfter(refusal.retryAfter());
+        if (refusal.blame() == DeliveryException.Blame.SIZE && events.size() > 1) {
+          return 0; // no failure: its first half follows at once
+        }
+      }
       duty.failed(e);
       return 0;
     }

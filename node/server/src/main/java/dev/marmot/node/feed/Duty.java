@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +24,7 @@ final class Duty implements AutoCloseable {
   private final SinkState sink;
   private final Thread thread;
   private final Backoff backoff = new Backoff(Duration.ofSeconds(30));
+  private long retryNanos = System.nanoTime();
   private volatile boolean ending;
   private volatile boolean over;
   private volatile String error = "";
@@ -91,6 +93,22 @@ final class Duty implements AutoCloseable {
           .log("sink delivery failed, retrying");
     }
     error = reason;
+  }
+
+  /** The receiver wants no request for so long. On the duty's thread. */
+  void retryAfter(Duration pause) {
+    retryNanos = System.nanoTime() + pause.toNanos();
+  }
+
+  /**
+   * Waits for the end of that pause, but a second at most: the caller has a snapshot to watch.
+   *
+   * @return whether the pause is over
+   */
+  boolean awaitRetryTime() throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(
+        Math.min(retryNanos - System.nanoTime(), TimeUnit.SECONDS.toNanos(1)));
+    return retryNanos - System.nanoTime() <= 0;
   }
 
   /** On the duty's thread. */

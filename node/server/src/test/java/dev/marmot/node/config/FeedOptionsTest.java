@@ -35,6 +35,9 @@ final class FeedOptionsTest {
     sink | a file:/x,a file:/y | a unique name
     sink | a nats://me:secret@host | MARMOT_SINK_A_SECRET
     sink | a nats://host subject=a.> | subject: must be
+          sink | a nats://host ca=/x | ca: needs a URL that begins with tls://
+          sink | a https://host ca=/missing.pem | /missing.pem is not
+          sink | a https://my_app/ | no underscore
     snapshot-store | ftp://host/x | must be a directory
     snapshot-store | s3://b/x?secret_access_key=1 | must have no secret
     snapshot-every | 6h | needs snapshot-store

@@ -13,9 +13,14 @@ public final class Hmac {
 
   /** One for a single thread; the key must not be empty. */
   public static Mac of(String key) {
+    return of(key.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** The same with a binary key. */
+  public static Mac of(byte[] key) {
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
-      mac.init(new SecretKeySpec(key.getBytes(StandardCharsets.UTF_8), ALGORITHM));
+      mac.init(new SecretKeySpec(key, ALGORITHM));
       return mac;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java has " + ALGORITHM, e);

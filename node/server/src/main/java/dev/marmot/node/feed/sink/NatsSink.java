@@ -2,10 +2,12 @@ package dev.marmot.node.feed.sink;
 
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.raft.Failures;
+import io.nats.client.AuthenticationException;
 import io.nats.client.Connection;
 import io.nats.client.ErrorListener;
 import io.nats.client.JetStream;
 import io.nats.client.JetStreamApiException;
+import io.nats.client.JetStreamManagement;
 import io.nats.client.Nats;
 import io.nats.client.Options;
 import io.nats.client.api.PublishAck;
@@ -16,12 +18,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,19 +39,25 @@ import org.slf4j.LoggerFactory;
 final class NatsSink implements ChangeSink {
   static final BuiltIn KIND =
       new BuiltIn(
-          Set.of("nats", "tls"), Set.of("subject", "stream", "shards", "replicas"), NatsSink::new);
+          Set.of("nats", "tls"),
+          Set.of("subject", "stream", "shards", "replicas", "ca", "cert", "key"),
+          NatsSink::new);
 
   private static final Logger log = LoggerFactory.getLogger(NatsSink.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String TOKEN = "([\\w-]+|\\{(cluster|table|shard)})";
-  private static final Pattern NOT_IN_TOKENS = Pattern.compile("[^\\w-]");
 
   private final SinkSpec spec;
   private final SinkContext context;
-  private final String subject;
+  private final List<SinkServer> servers;
+  private final SinkTls tls;
   private final String stream;
-  private final int shards;
   private final int replicas;
+
+  /** In order of preference; the stream decides among them. */
+  private final List<NatsSubjects> choices;
+
+  private NatsSubjects subjects;
   private @Nullable Connection connection;
   private boolean atEnd;
 
@@ -58,25 +67,38 @@ final class NatsSink implements ChangeSink {
     }
     this.spec = spec;
     this.context = context;
-    this.subject =
-        spec.matching(
-                "subject",
-                "marmot.{cluster}.{table}",
-                TOKEN + "(\\." + TOKEN + ")*",
-                "words, {cluster}, {table} and {shard}, separated by dots")
-            .replace("{cluster}", token(context.cluster()));
+    this.servers =
+        Stream.of(spec.url().getAuthority().split(",", -1))
+            .map(server -> SinkServer.parse(server, usesTls(spec)))
+            .toList();
+    this.tls = SinkTls.of(spec, "tls");
+    String cluster = NatsSubjects.token(context.cluster());
     this.stream =
         spec.matching(
-            "stream",
-            token(context.cluster()) + "-" + spec.name(),
-            "[\\w-]+",
-            "letters, digits and dashes");
-    this.shards = spec.count("shards", 8);
+            "stream", cluster + "-" + spec.name(), "[\\w-]+", "letters, digits and dashes");
     this.replicas = spec.count("replicas", 1);
+    int shards = spec.count("shards", 8);
+    this.choices =
+        templates(spec)
+            .map(template -> new NatsSubjects(template.replace("{cluster}", cluster), shards))
+            .toList();
+    this.subjects = choices.get(0);
   }
 
-  private static String token(String name) {
-    return NOT_IN_TOKENS.matcher(name).replaceAll("_");
+  private static boolean usesTls(SinkSpec spec) {
+    return spec.url().getScheme().equals("tls");
+  }
+
+  /** Two streams cannot share a subject, so only one sink of a cluster gets the plain default. */
+  private static Stream<String> templates(SinkSpec spec) {
+    return spec.options().containsKey("subject")
+        ? Stream.of(
+            spec.matching(
+                "subject",
+                "",
+                TOKEN + "(\\." + TOKEN + ")*",
+                "words, {cluster}, {table} and {shard}, separated by dots"))
+        : Stream.of("marmot.{cluster}.{table}", "marmot-" + spec.name() + ".{cluster}.{table}");
   }
 
   @Override
@@ -86,27 +108,58 @@ final class NatsSink implements ChangeSink {
     }
     try {
       if (connection == null) {
-        connection = Nats.connect(options());
-        createStream(connection);
+        connection = connect();
+        subjects = openStream(connection.jetStreamManagement());
+      }
+      for (ChangeEvent event : events) {
+        if (event.json().size() > connection.getMaxPayload()) {
+          throw new IOException(Oversized.advice(event, "the server's max_payload"));
+        }
       }
       publish(connection.jetStream(), events);
     } catch (JetStreamApiException | ExecutionException e) {
-      throw new IOException(Failures.reason(e), e);
+      String reason = Failures.reason(e);
+      throw new IOException(
+          reason.contains("No Responders")
+              ? "%s; check that the stream %s is up and takes the subjects %s"
+                  .formatted(reason, stream, subjects.wildcard())
+              : reason,
+          e);
     } catch (TimeoutException | CancellationException e) {
       throw new IOException("the server does not confirm what is published", e);
     }
   }
 
-  private Options options() {
-    // The library would go on behind what was lost with the connection.
+  private Connection connect() throws IOException, InterruptedException {
+    Complaints complaints = new Complaints();
+    Options options = options().errorListener(complaints).build();
+    try {
+      return Nats.connect(options);
+    } catch (AuthenticationException e) {
+      throw new IOException(
+          "%s; set %s to its token, or to USER:PASSWORD"
+              .formatted(e.getMessage(), spec.variable("SECRET")),
+          e);
+    } catch (IOException e) {
+      throw new IOException(e.getMessage() + complaints.reason(), e);
+    }
+  }
+
+  private Options.Builder options() throws IOException {
     Options.Builder options =
         Options.builder()
-            .noReconnect()
+            .noReconnect() // the library would go on behind what was lost with the connection
+            .ignoreDiscoveredServers() // a server names them before it has shown a certificate
             .connectionName("marmot-" + spec.name())
-            .connectionTimeout(TIMEOUT)
-            .errorListener(new Complaints());
-    for (String server : spec.url().getAuthority().split(",", -1)) {
-      options.server(spec.url().getScheme() + "://" + server);
+            .connectionTimeout(TIMEOUT);
+    if (usesTls(spec)) {
+      // In the default mode, the handshake sees an address in place of the host name.
+      options
+          .sslContext(HostCheckingContext.around(tls.context()))
+          .hostnameResolveMode(Options.HostnameResolveMode.HappyEyeballs);
+    }
+    for (SinkServer server : servers) {
+      options.server(spec.url().getScheme() + "://" + server.authority());
     }
     context
         .secret()
@@ -119,20 +172,48 @@ final class NatsSink implements ChangeSink {
                 options.token(parts[0].toCharArray());
               }
             });
-    return options.build();
+    return options;
   }
 
-  /** One that is there stays as its owner made it. */
-  private void createStream(Connection to) throws IOException, JetStreamApiException {
-    if (!to.jetStreamManagement().getStreamNames().contains(stream)) {
-      to.jetStreamManagement()
-          .addStream(
-              StreamConfiguration.builder()
-                  .name(stream)
-                  .subjects(subject.replaceAll("\\{\\w+}", "*"))
-                  .replicas(replicas)
-                  .build());
+  /**
+   * Creates the stream if it is missing; an existing one stays as its owner made it.
+   *
+   * @return the subjects that lead into this stream, and no other
+   */
+  private NatsSubjects openStream(JetStreamManagement server)
+      throws IOException, JetStreamApiException {
+    boolean exists = server.getStreamNames().contains(stream);
+    Set<String> others = new TreeSet<>();
+    for (NatsSubjects choice : choices) {
+      List<String> owners = server.getStreamNames(choice.wildcard());
+      if (!exists && owners.isEmpty()) {
+        server.addStream(
+            StreamConfiguration.builder()
+                .name(stream)
+                .subjects(choice.wildcard())
+                .replicas(replicas)
+                .build());
+        log.atInfo()
+            .addKeyValue("stream", stream)
+            .addKeyValue("subjects", choice.wildcard())
+            .log("NATS stream created");
+        return choice;
+      }
+      if (owners.contains(stream)) {
+        return choice;
+      }
+      others.addAll(owners);
     }
+    if (exists && others.isEmpty()) {
+      return choices.get(0); // the server may map subjects; if it does not, publishing fails
+    }
+    String wanted = choices.get(0).wildcard();
+    throw new IOException(
+        exists
+            ? "the stream %s does not take the subjects %s; add the sink again with that stream's subject, or with another stream"
+                .formatted(stream, wanted)
+            : "the subjects %s overlap with those of the stream %s; add the sink again with another subject, or with that stream"
+                .formatted(wanted, String.join(" and ", others)));
   }
 
   private void publish(JetStream to, List<ChangeEvent> events)
@@ -146,7 +227,7 @@ final class NatsSink implements ChangeSink {
         headers.put("Nats-Expected-Last-Msg-Id", before);
       }
       CompletableFuture<PublishAck> answer =
-          to.publishAsync(subject(event), headers, event.json().toByteArray());
+          to.publishAsync(subjects.of(event), headers, event.json().toByteArray());
       if (atEnd) {
         answers.add(answer);
       } else {
@@ -157,20 +238,6 @@ final class NatsSink implements ChangeSink {
     for (CompletableFuture<PublishAck> answer : answers) {
       answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
-  }
-
-  private String subject(ChangeEvent event) {
-    String table =
-        switch (event.kind()) {
-          case ROW -> token(event.table());
-          case SCHEMA -> "_schema";
-          case BEGIN, END -> "_transaction";
-        };
-    long shard =
-        event.kind() == ChangeEvent.Kind.ROW
-            ? 1 + Long.remainderUnsigned(event.keyHash(), shards)
-            : 0;
-    return subject.replace("{table}", table).replace("{shard}", Long.toString(shard));
   }
 
   @Override
@@ -186,6 +253,20 @@ final class NatsSink implements ChangeSink {
 
   /** A connection that breaks is told by what is published; what the server complains of is not. */
   private static final class Complaints implements ErrorListener {
+    private final CompletableFuture<Exception> first = new CompletableFuture<>();
+
+    @Override
+    public void exceptionOccurred(Connection connection, Exception failure) {
+      first.complete(failure);
+    }
+
+    /** Why connecting failed, which the library reports only here, and on another thread. */
+    String reason() {
+      Exception failure =
+          first.completeOnTimeout(new TimeoutException("no answer"), 1, TimeUnit.SECONDS).join();
+      return ": " + SinkTls.explain(failure).orElse(Failures.reason(failure));
+    }
+
     @Override
     public void errorOccurred(Connection connection, String error) {
       log.atWarn().addKeyValue("reason", error).log("the NATS server reported an error");

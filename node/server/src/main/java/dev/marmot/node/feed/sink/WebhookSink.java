@@ -1,55 +1,78 @@
 package dev.marmot.node.feed.sink;
 
 import dev.marmot.node.feed.event.ChangeEvent;
-import dev.marmot.node.feed.event.Hmac;
+import dev.marmot.node.feed.sink.DeliveryException.Blame;
 import dev.marmot.node.units.Durations;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.crypto.Mac;
 
 /**
- * Posts events as JSON arrays, one request at a time, signed as Standard Webhooks 1.0 says.
- * Confined to one thread.
+ * Posts events as JSON arrays, one request at a time, as Standard Webhooks 1.0 specifies. Confined
+ * to one thread.
  */
 final class WebhookSink implements ChangeSink {
   static final BuiltIn KIND =
-      new BuiltIn(Set.of("http", "https"), Set.of("batch", "timeout"), WebhookSink::new);
+      new BuiltIn(
+          Set.of("http", "https"),
+          Set.of("batch", "timeout", "ca", "cert", "key"),
+          WebhookSink::new);
 
-  private final HttpRequest.Builder template;
+  /** A client has threads and cannot be closed, so sinks with equal TLS options share one. */
+  private static final Map<SinkTls, SharedClient> CLIENTS = new HashMap<>();
+
+  private final URI url;
+  private final SinkServer server;
+  private final SinkTls tls;
+  private final String contentType;
   private final SinkContext context;
   private final Duration timeout;
   private final int mostEvents;
 
-  /** It has threads and cannot be closed, so there is one for all, from the first request on. */
-  private static final class SharedClient {
-    static final HttpClient CLIENT =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  }
+  private record SharedClient(List<Long> version, HttpClient client) {}
 
   private WebhookSink(SinkSpec spec, SinkContext context) {
+    this.url = spec.url();
+    this.server =
+        SinkServer.parse(
+            Objects.requireNonNullElse(url.getAuthority(), ""), url.getScheme().equals("https"));
+    this.tls = SinkTls.of(spec, "https");
     this.context = context;
     this.mostEvents = spec.count("batch", 1000);
     this.timeout = spec.option("timeout", "30s", Durations::parse);
-    this.template =
-        HttpRequest.newBuilder(spec.url())
-            .header(
-                "Content-Type",
-                spec.filter().cloudEvents()
-                    ? "application/cloudevents-batch+json"
-                    : "application/json");
+    this.contentType =
+        spec.filter().cloudEvents() ? "application/cloudevents-batch+json" : "application/json";
+  }
+
+  private static synchronized HttpClient client(SinkTls tls) throws IOException {
+    List<Long> version = tls.version();
+    SharedClient shared = CLIENTS.get(tls);
+    if (shared == null || !shared.version().equals(version)) {
+      shared =
+          new SharedClient(
+              version,
+              HttpClient.newBuilder()
+                  .version(HttpClient.Version.HTTP_1_1)
+                  .sslContext(tls.context())
+                  .build());
+      CLIENTS.put(tls, shared);
+    }
+    return shared.client();
   }
 
   @Override
@@ -62,20 +85,71 @@ final class WebhookSink implements ChangeSink {
     if (events.isEmpty()) {
       return;
     }
+    CompletableFuture<HttpResponse.ResponseInfo> head = new CompletableFuture<>();
     CompletableFuture<HttpResponse<Void>> answer =
-        SharedClient.CLIENT.sendAsync(request(events), HttpResponse.BodyHandlers.discarding());
+        client(tls)
+            .sendAsync(
+                request(events),
+                info -> {
+                  head.complete(info);
+                  return HttpResponse.BodySubscribers.discarding();
+                });
     try {
-      int status = answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS).statusCode();
-      if (status / 100 != 2) {
-        throw new IOException("it answers with status " + status);
+      await(answer);
+    } catch (DeliveryException e) {
+      // A receiver that refuses a request often resets the connection after its status line.
+      if (!head.isDone() || isSuccess(head.join())) {
+        throw e;
       }
+    }
+    if (!isSuccess(head.join())) {
+      throw refusal(head.join(), events);
+    }
+  }
+
+  private static boolean isSuccess(HttpResponse.ResponseInfo head) {
+    return head.statusCode() / 100 == 2;
+  }
+
+  private void await(CompletableFuture<HttpResponse<Void>> answer)
+      throws DeliveryException, InterruptedException {
+    try {
+      var unused = answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      throw new IOException("it cannot be reached (%s)".formatted(e.getCause()), e);
+      throw new DeliveryException(
+          SinkTls.explain(e).orElse("it cannot be reached (%s)".formatted(e.getCause())),
+          e.getCause() instanceof ConnectException ? Blame.NOT_SIZE : Blame.MAYBE_SIZE,
+          e);
     } catch (TimeoutException e) {
-      throw new IOException("no answer within %d ms".formatted(timeout.toMillis()), e);
+      throw new DeliveryException(
+          "no answer within %d ms".formatted(timeout.toMillis()), Blame.MAYBE_SIZE, e);
     } finally {
       answer.cancel(true);
     }
+  }
+
+  private static DeliveryException refusal(
+      HttpResponse.ResponseInfo response, List<ChangeEvent> events) {
+    int status = response.statusCode();
+    Duration pause =
+        status == 410 ? RetryAfter.LONGEST : RetryAfter.of(response.headers(), Instant.now());
+    String advice =
+        switch (status) {
+          case 301, 302, 303, 307, 308 ->
+              "; redirects are not followed, so give the sink the final URL";
+          case 401, 403 -> "; check that the receiver and all nodes have the same secret";
+          case 410 -> "; it wants no more events, so remove the sink";
+          case 413 ->
+              events.size() == 1 ? ": " + Oversized.advice(events.get(0), "its body limit") : "";
+          default -> "";
+        };
+    return new DeliveryException(
+        "it answers with status "
+            + status
+            + advice
+            + (pause.isZero() ? "" : "; the next attempt waits %d s".formatted(pause.toSeconds())),
+        status == 413 ? Blame.SIZE : Blame.NOT_SIZE,
+        pause);
   }
 
   private HttpRequest request(List<ChangeEvent> events) throws IOException {
@@ -89,14 +163,25 @@ final class WebhookSink implements ChangeSink {
     String id = context.series() + events.get(0).id() + "-" + events.get(events.size() - 1).id();
     String now = Long.toString(Instant.now().getEpochSecond());
     HttpRequest.Builder request =
-        template.copy().header("webhook-id", id).header("webhook-timestamp", now);
+        HttpRequest.newBuilder(target())
+            .header("Content-Type", contentType)
+            .header("webhook-id", id)
+            .header("webhook-timestamp", now);
     if (context.secret().isPresent()) {
-      Mac mac = Hmac.of(context.secret().get());
-      mac.update((id + "." + now + ".").getBytes(StandardCharsets.UTF_8));
       request.header(
-          "webhook-signature", "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body)));
+          "webhook-signature", WebhookSigner.sign(context.secret().get(), id, now, body));
     }
     return request.POST(HttpRequest.BodyPublishers.ofByteArray(body)).build();
+  }
+
+  private URI target() throws IOException {
+    String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
+    URI target =
+        URI.create(url.getScheme() + "://" + server.authority() + url.getRawPath() + query);
+    if (target.getHost() == null) { // the client's own message would show the query
+      throw new IOException(server.host() + " is not a valid host name");
+    }
+    return target;
   }
 
   @Override
