@@ -2,19 +2,18 @@ package dev.marmot.node.control;
 
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.feed.event.ChangeEvent;
+import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.feed.event.ResumeListener;
 import dev.marmot.proto.v1.ChangesReply;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.SubscriptionsGrpc;
 import dev.marmot.raft.JobThread;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.json.JsonObject;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -31,7 +30,7 @@ final class ChangeStreams {
   static final String PATH = "/api/v1/changes";
 
   private static final Logger log = LoggerFactory.getLogger(ChangeStreams.class);
-  private static final String EVENT_STREAM = "text/event-stream";
+
   private static final int MOST = 32;
   private static final Duration UNREAD = Duration.ofMinutes(1);
   private static final Duration SIGN_OF_LIFE = Duration.ofSeconds(10);
@@ -49,44 +48,14 @@ final class ChangeStreams {
     ChangesRequest.Builder wanted =
         ChangesRequest.newBuilder()
             .mergeFrom(QueryFields.read(ChangesRequest.getDescriptor(), request::getParam));
-    Optional.ofNullable(request.getHeader("Last-Event-ID")).ifPresent(wanted::setFrom);
-    boolean sse = String.valueOf(request.getHeader("Accept")).contains(EVENT_STREAM);
-    HttpServerResponse response = request.response();
-    Consumer<List<ChangeEvent>> out =
-        events -> {
-          if (!response.headWritten()) {
-            response
-                .setChunked(true)
-                .putHeader("Content-Type", sse ? EVENT_STREAM : "application/x-ndjson")
-                .putHeader("X-Accel-Buffering", "no");
-          }
-          var unused = response.write(text(events, sse));
-        };
+    HttpSubscription http = new HttpSubscription(request);
+    if (!http.lastEventId().isEmpty()) {
+      wanted.setFrom(http.lastEventId());
+    }
     start(
         wanted.build(),
-        new Subscriber(response, welcome, out),
-        fault -> {
-          if (!response.headWritten()) {
-            HttpApi.refuse(request, fault);
-          } else {
-            String problem = JsonObject.of("error", HttpApi.problem(fault)).encode();
-            var unused =
-                response.end(sse ? "event: failure\ndata: " + problem + "\n\n" : problem + "\n");
-          }
-        });
-  }
-
-  private static Buffer text(List<ChangeEvent> events, boolean sse) {
-    Buffer text = Buffer.buffer(events.isEmpty() ? "\n" : "");
-    for (ChangeEvent event : events) {
-      if (sse && event.kind() == ChangeEvent.Kind.END) {
-        text.appendString("id: " + event.position() + "@" + event.history() + "\n");
-      }
-      text.appendString(sse ? "data: " : "")
-          .appendBytes(event.json().toByteArray())
-          .appendString(sse ? "\n\n" : "\n");
-    }
-    return text;
+        new Subscriber(request.response(), welcome, http::write, http::reached),
+        http::fail);
   }
 
   /** What answers one request of gRPC. */
@@ -103,7 +72,7 @@ final class ChangeStreams {
                 };
             start(
                 request,
-                new Subscriber(response, welcome, out),
+                new Subscriber(response, welcome, out, place -> {}),
                 fault -> replies.onError(Faults.toGrpc(fault)));
           }
         });
@@ -123,7 +92,7 @@ final class ChangeStreams {
             "subscription",
             () -> {
               try {
-                plane.changes(request, subscriber::tell);
+                plane.changes(request, subscriber);
               } catch (InterruptedException | RuntimeException e) {
                 log.atDebug().setCause(e).log("a subscription has ended");
                 if (!subscriber.response.closed()) {
@@ -137,20 +106,31 @@ final class ChangeStreams {
   }
 
   /** Confined to the thread of its subscription. */
-  private static final class Subscriber {
+  private static final class Subscriber implements Consumer<List<ChangeEvent>>, ResumeListener {
     private final HttpServerResponse response;
     private final BooleanSupplier welcome;
     private final Consumer<List<ChangeEvent>> out;
+    private final ResumeListener places;
     private long toldNanos = System.nanoTime() - SIGN_OF_LIFE.toNanos();
 
     Subscriber(
-        HttpServerResponse response, BooleanSupplier welcome, Consumer<List<ChangeEvent>> out) {
+        HttpServerResponse response,
+        BooleanSupplier welcome,
+        Consumer<List<ChangeEvent>> out,
+        ResumeListener places) {
       this.response = response;
       this.welcome = welcome;
       this.out = out;
+      this.places = places;
     }
 
-    void tell(List<ChangeEvent> events) {
+    @Override
+    public void reached(FeedStart.After place) {
+      places.reached(place);
+    }
+
+    @Override
+    public void accept(List<ChangeEvent> events) {
       long began = System.nanoTime();
       while (!response.closed() && response.writeQueueFull()) {
         if (System.nanoTime() - began > UNREAD.toNanos()) {

@@ -7,7 +7,9 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.feed.event.EventFilter;
 import dev.marmot.node.feed.event.EventWriter;
+import dev.marmot.node.feed.event.FeedSource;
 import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.feed.event.ResumeListener;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.ChangesRequest;
@@ -158,9 +160,10 @@ public final class Feed implements AutoCloseable {
       throw new ControlException(Kind.INVALID, String.valueOf(e.getMessage()), e);
     }
     try (FeedCursor cursor = new FeedCursor(parts, start)) {
+      FeedSource source = parts.source();
       EventWriter events =
           new EventWriter(
-              parts.source(),
+              source,
               filter,
               Optional.empty(),
               batch -> {
@@ -168,6 +171,9 @@ public final class Feed implements AutoCloseable {
                 batches.accept(batch);
               });
       while (true) {
+        if (batches instanceof ResumeListener listener && cursor.canResume()) {
+          listener.reached(new FeedStart.After(cursor.position(), source.history()));
+        }
         cursor.tell(filter, events);
         cursor.await();
       }

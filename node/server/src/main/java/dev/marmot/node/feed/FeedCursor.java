@@ -91,6 +91,11 @@ final class FeedCursor implements AutoCloseable {
     }
   }
 
+  /** Whether a new cursor at {@link #position} would continue exactly where this one is. */
+  boolean canResume() {
+    return !snapshotDue && isBetweenPositions();
+  }
+
   boolean isBetweenPositions() {
     return reader.isBetweenPositions();
   }

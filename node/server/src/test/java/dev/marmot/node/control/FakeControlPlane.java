@@ -54,6 +54,7 @@ public final class FakeControlPlane implements ControlPlane {
   public volatile RetryReply retried = RetryReply.getDefaultInstance();
   public volatile int askedLimit;
   public volatile HistoryReply history = HistoryReply.getDefaultInstance();
+  public volatile ControlException.Kind noFeed = ControlException.Kind.INVALID;
 
   /** Called at each look at the conflicts. */
   public volatile Runnable onConflicts = () -> {};
@@ -154,6 +155,6 @@ public final class FakeControlPlane implements ControlPlane {
 
   @Override
   public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches) {
-    throw new ControlException(ControlException.Kind.INVALID, "this node keeps no feed");
+    throw new ControlException(noFeed, "this node keeps no feed");
   }
 }

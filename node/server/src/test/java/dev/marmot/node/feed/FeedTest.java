@@ -50,6 +50,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -258,7 +259,7 @@ final class FeedTest {
     long seen = write("INSERT INTO line VALUES('seen')");
     long next = write("INSERT INTO line VALUES('next')");
     try (Stream<String> lines = listen(seen + "@" + status().getHistory()).body()) {
-      assertThat(String.join("\n", lines.limit(8).toList()))
+      assertThat(String.join("\n", lines.limit(10).toList()))
           .contains("{\"v\":\"next\"}", "\"key\":{\"rowid\":", "\nid: " + next + "@")
           .doesNotContain("seen");
     }
@@ -266,11 +267,61 @@ final class FeedTest {
     assertThat(listen("yesterday").statusCode()).isEqualTo(400);
   }
 
+  @Test
+  void browser_learnsItsPlace_beforeAnyEvent_butNotBeforeASnapshotEnds() throws Exception {
+    long before = write("INSERT INTO line VALUES('before')");
+    await().atMost(SOON).until(() -> status().getNewest() >= before);
+    String id;
+    try (Stream<String> lines = listen("from=now&tables=line", "").body()) {
+      id = lines.findFirst().orElseThrow();
+    }
+    assertThat(id).matches("id: [0-9]+@" + status().getHistory());
+    write("INSERT INTO line VALUES('meanwhile')");
+    try (Stream<String> lines = listen("from=now&tables=line", id.substring(4)).body()) {
+      assertThat(lines.filter(line -> line.contains("\"op\"")).findFirst().orElseThrow())
+          .contains("meanwhile");
+    }
+    try (Stream<String> lines = listen("").body()) {
+      assertThat(lines.findFirst().orElseThrow()).startsWith("data: ");
+    }
+  }
+
+  @Test
+  void cloudEvents_ofDifferentFilters_haveDifferentSources() throws Exception {
+    long before = position();
+    write("INSERT INTO line VALUES('a'); INSERT INTO seat VALUES(90,'z')");
+    Function<ChangesRequest.Builder, String> source =
+        request ->
+            new JsonObject(transaction(request.setFormat("cloudevents")).get(1))
+                .getString("source");
+    assertThat(
+            Stream.of(
+                    from(before),
+                    from(before).setTables("*").setOperations("schema,delete,update,insert"))
+                .map(source))
+        .containsOnly("/marmot/marmot/" + status().getHistory());
+    assertThat(
+            Stream.of(
+                    from(before),
+                    from(before).setTables("line"),
+                    from(before).setTables("seat"),
+                    from(before).setOmit("line.v"),
+                    from(before).setOperations("insert"))
+                .map(source))
+        .doesNotHaveDuplicates();
+    assertThat(source.apply(from(before).setTables("line,seat")))
+        .isEqualTo(source.apply(from(before).setTables("SEAT, line")));
+  }
+
   private static HttpResponse<Stream<String>> listen(String last) throws Exception {
+    return listen("from=snapshot", last);
+  }
+
+  private static HttpResponse<Stream<String>> listen(String query, String last) throws Exception {
     return HttpClient.newHttpClient()
         .send(
             HttpRequest.newBuilder(
-                    URI.create("http://127.0.0.1:" + pane.port() + "/api/v1/changes?from=snapshot"))
+                    URI.create("http://127.0.0.1:" + pane.port() + "/api/v1/changes?" + query))
                 .version(HttpClient.Version.HTTP_1_1)
                 .header("Accept", "text/event-stream")
                 .header("Last-Event-ID", last)

@@ -1,11 +1,11 @@
 package dev.marmot.node.feed.event;
 
+import dev.marmot.node.units.Lists;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * What a consumer gets, and in which form. Immutable.
@@ -47,10 +47,7 @@ public record EventFilter(
   }
 
   private static List<String> list(Map<String, String> options, String name) {
-    return Stream.of(options.getOrDefault(name, "").split(","))
-        .map(String::strip)
-        .filter(word -> !word.isEmpty())
-        .toList();
+    return Lists.parse(options.getOrDefault(name, ""));
   }
 
   private static TablePatterns columns(Map<String, String> options, String name) {
@@ -73,6 +70,19 @@ public record EventFilter(
               "operations: must be of insert, update, delete and schema (got %s)"
                   .formatted(operation));
     };
+  }
+
+  /**
+   * Equal for filters that differ only in spelling or format. CloudEvents' sources derive from it.
+   */
+  String description() {
+    String letters =
+        "cuds"
+            .chars()
+            .filter(letter -> passes((char) letter))
+            .mapToObj(Character::toString)
+            .collect(Collectors.joining());
+    return String.join("\0", tables.toString(), omitted.toString(), hashed.toString(), letters);
   }
 
   boolean passes(char operation) {

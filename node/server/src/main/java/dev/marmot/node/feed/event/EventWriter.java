@@ -10,13 +10,17 @@ import dev.marmot.sqlite.codec.SchemaCodec;
 import dev.marmot.sqlite.feed.RowChange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventWriter {
   private static final JsonFactory JSON = new JsonFactory();
+  private static final Pattern NOT_IN_ATTRIBUTES =
+      Pattern.compile("[\\p{Cc}\\p{IsNoncharacter_Code_Point}]");
   private static final int BATCH_BYTES = 512 << 10;
 
   private final FeedSource source;
   private final EventFilter filter;
   private final ValueJson values;
+  private final String cloudSource;
   private final Consumer<List<ChangeEvent>> batches;
   private final List<ChangeEvent> batch = new ArrayList<>();
   private long bytes;
@@ -58,7 +65,23 @@ public final class EventWriter {
     this.source = source;
     this.filter = filter;
     this.values = new ValueJson(source.charset(), hashKey);
+    this.cloudSource =
+        "/marmot/" + source.cluster() + "/" + source.history() + view(filter, hashKey);
     this.batches = batches;
+  }
+
+  /**
+   * Source and id must identify a CloudEvent. Ids count the events that pass the filter, and
+   * filters change their data, so each filter and hash key has a source of its own. No filter adds
+   * nothing.
+   */
+  private static String view(EventFilter filter, Optional<String> hashKey) {
+    if (filter.description().equals(EventFilter.of(Map.of()).description())) {
+      return "";
+    }
+    String key = hashKey.filter(given -> !filter.hashed().globs().isEmpty()).orElse("marmot");
+    byte[] digest = Hmac.of(key).doFinal(filter.description().getBytes(StandardCharsets.UTF_8));
+    return "/" + HexFormat.of().formatHex(digest, 0, 8);
   }
 
   /** Takes the next piece. A position of which nothing passes the filter has no events. */
@@ -152,12 +175,12 @@ public final class EventWriter {
   private void cloudEvent(JsonGenerator json, FeedPiece piece, Kind kind, String table)
       throws IOException {
     json.writeStringField("specversion", "1.0");
-    json.writeStringField("source", "/marmot/" + source.cluster() + "/" + source.history());
+    json.writeStringField("source", cloudSource);
     json.writeStringField("type", "dev.marmot." + kind.name().toLowerCase(Locale.ROOT));
     json.writeStringField("time", Instant.ofEpochMilli(piece.getMillis()).toString());
     json.writeStringField("datacontenttype", "application/json");
     if (!table.isEmpty()) {
-      json.writeStringField("subject", table);
+      json.writeStringField("subject", PercentEncoding.encode(table, NOT_IN_ATTRIBUTES));
     }
   }
 

@@ -30,7 +30,7 @@ public sealed interface FeedStart {
     if (text.matches("snapshot|oldest|now")) {
       return Named.valueOf(text.toUpperCase(Locale.ROOT));
     }
-    if (!text.matches("[0-9]{1,18}(@[\\w-]+)?")) {
+    if (!text.matches("(-1|[0-9]{1,18})(@[\\w-]+)?")) {
       throw new IllegalArgumentException(
           "from: must be snapshot, oldest, now, or the last position that was seen (got %s)"
               .formatted(text));
