@@ -37,7 +37,7 @@ groups:
           summary: "{{ $labels.instance }} cannot store {{ $value }} rows"
           description: "`marmot held` says why. They are tried again when the schema changes."
       - alert: MarmotConflicts
-        expr: sum by (instance) (increase(marmot_conflicts{reason!~"EQUAL|RENUMBERED"}[1h])) > 100
+        expr: sum by (instance) (increase(marmot_conflicts_logged_total{reason!~"EQUAL|RENUMBERED"}[1h])) > 100
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} writes lost against others within an hour"

@@ -232,7 +232,8 @@ final class Assembly {
   }
 
   private Meters meters(Replicator replicator, LateParts late) {
-    Meters meters = parts.add(new Meters(self.value(), config.database(), config.otlp()));
+    Meters meters =
+        parts.add(new Meters(self.value(), config.cluster(), config.database(), config.otlp()));
     replicator.timings(history.counting(meters));
     var unused = late.peers().thenAccept(peers -> meters.clocks(peers::clockAheadMillis));
     return meters;

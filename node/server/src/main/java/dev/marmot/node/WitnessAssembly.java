@@ -107,7 +107,8 @@ final class WitnessAssembly {
     lateStatus.complete(status);
     peers.start(new Misfits(status::everReady, status::warn, failed));
     var unused = parts.add(new Rediscovery(config, raft, peers));
-    Meters meters = parts.add(new Meters(self.value(), config.database(), config.otlp()));
+    Meters meters =
+        parts.add(new Meters(self.value(), config.cluster(), config.database(), config.otlp()));
     HistoryRecorder history = parts.add(new HistoryRecorder(self));
     history.start(status::members);
     WitnessControl control = new WitnessControl(config, raft, status, meters, history);

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.kept.ConflictArchive.Segment;
 import dev.marmot.sqlite.kept.ConflictEviction;
 import dev.marmot.sqlite.kept.ConflictEviction.Mark;
 import dev.marmot.sqlite.kept.ConflictRow;
+import dev.marmot.sqlite.kept.ConflictTally;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -45,6 +47,7 @@ public final class ConflictRetention {
   private final StoreOptions options;
   private final ConflictArchive archive;
   private final LongSupplier maxBytes;
+  private final ConflictTally tally = new ConflictTally();
   private @Nullable Instant warnedAt;
   private long evicted;
   private long discarded;
@@ -105,6 +108,7 @@ public final class ConflictRetention {
     if (rows.isEmpty()) {
       return false;
     }
+    var unused = logged();
     ConflictHead last = rows.get(rows.size() - 1).head();
     boolean noise = ConflictEviction.NOISE.contains(last.reason());
     if (!noise) {
@@ -218,6 +222,11 @@ public final class ConflictRetention {
               .formatted(archive.directory(), e.getMessage()),
           e);
     }
+  }
+
+  /** Entries added since the first call, by reason, including those that have left the table. */
+  Map<String, Long> logged() {
+    return status.get().read("count conflicts", tally::update);
   }
 
   /** As of the last {@link #step}. */

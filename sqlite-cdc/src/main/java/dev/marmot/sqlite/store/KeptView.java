@@ -54,6 +54,7 @@ public final class KeptView {
    */
   public ConflictRetention archiveConflicts(Path directory, LongSupplier maxBytes) {
     ConflictRetention created = new ConflictRetention(this::status, options, directory, maxBytes);
+    var unused = created.logged(); // counting starts here
     retention = Optional.of(created);
     configure(file.sides());
     return created;
@@ -92,6 +93,11 @@ public final class KeptView {
   /** How much there is; cheap. */
   public KeptCounts counts() {
     return status().read("count conflicts and rejected rows", KeptRows::count);
+  }
+
+  /** How many entries of each reason were added since {@link #archiveConflicts}; cheap. */
+  public Map<String, Long> loggedConflicts() {
+    return retention.map(ConflictRetention::logged).orElse(Map.of());
   }
 
   /** How many entries of the conflict log have each reason. */

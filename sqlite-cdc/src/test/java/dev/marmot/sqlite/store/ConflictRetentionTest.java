@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,6 +118,22 @@ final class ConflictRetentionTest {
     run("DELETE FROM t");
     assertThat(store.kept().putBackArchived(2)).contains(row);
     assertThat(store.kept().present(row).orElseThrow().values()).isEqualTo(row.values());
+  }
+
+  @Test
+  void loggedConflicts_countEachEntryOnce_alsoWhenItHasLeftTheTable() {
+    log(Reason.OVERWRITTEN, 1, 2, 3);
+    restart();
+    log(Reason.OVERWRITTEN, 4, 5, 6, 7);
+    log(Reason.EQUAL, 8, 9);
+    log(Reason.DELETED, 10);
+    trim();
+    assertThat(store.kept().loggedConflicts())
+        .isEqualTo(Map.of("OVERWRITTEN", 4L, "EQUAL", 2L, "DELETED", 1L));
+    log(Reason.DELETED, 10, 11);
+    assertThat(store.kept().loggedConflicts())
+        .containsEntry("OVERWRITTEN", 4L)
+        .containsEntry("DELETED", 2L);
   }
 
   @Test

@@ -6,8 +6,10 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -57,6 +59,7 @@ public final class Meters implements Timings, AutoCloseable {
   private final FeedMeters feed;
   private final Map<Step, Timer> steps = new EnumMap<>(Step.class);
   private final Map<Integer, Timer> delays = new ConcurrentHashMap<>();
+  private final Map<String, Long> loggedConflicts = new ConcurrentHashMap<>();
   private final Counter capturedRows;
   private final Counter capturedChangeSets;
   private final Timer recent;
@@ -69,10 +72,13 @@ public final class Meters implements Timings, AutoCloseable {
    * @param database the SQLite file, for its size
    * @param otlp a collector of OpenTelemetry, which is sent everything until this is closed
    */
-  public Meters(int self, Path database, Optional<OtlpTarget> otlp) {
+  public Meters(int self, String cluster, Path database, Optional<OtlpTarget> otlp) {
     this.self = self;
     // Before the first meter: a registry knows nothing of what was counted before it came.
-    otlp.ifPresent(target -> registry.add(OtlpPush.start(self, target, () -> look.run())));
+    otlp.ifPresent(
+        target ->
+            registry.add(
+                OtlpPush.start(new OtlpSettings(self, cluster, target), () -> look.run())));
     this.state = new StateMeters(registry, database);
     this.feed = new FeedMeters(registry);
     for (Step step : Step.values()) {
@@ -83,6 +89,16 @@ public final class Meters implements Timings, AutoCloseable {
               .description("Latency of each replication step")
               .serviceLevelObjectives(BUCKETS)
               .register(registry));
+    }
+    // Each reason starts at zero: increase() does not see the first value of a series.
+    for (Conflict.Reason reason : Conflict.Reason.values()) {
+      FunctionCounter.builder(
+              "marmot.conflicts.logged",
+              loggedConflicts,
+              all -> all.getOrDefault(reason.name(), 0L))
+          .tag("reason", reason.name())
+          .description("Conflicts logged, by reason")
+          .register(registry);
     }
     recent =
         Timer.builder("delay")
@@ -201,5 +217,10 @@ public final class Meters implements Timings, AutoCloseable {
   /** What the next scrape says of the change feed. */
   public void feed(SinksReply now) {
     feed.update(now);
+  }
+
+  /** How many conflicts of each reason the next scrape reports as logged since the start. */
+  public void loggedConflicts(Map<String, Long> totals) {
+    loggedConflicts.putAll(totals);
   }
 }

@@ -18,6 +18,8 @@ import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.LogRow;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What /metrics says, and what docs/reference/metrics.md says of it. */
 class MetersTest {
@@ -47,7 +51,7 @@ class MetersTest {
           .addShards(ShardStatus.newBuilder().setShard(1).setLeader(2).setLag(5))
           .build();
 
-  private final Meters meters = new Meters(1, Path.of("none.db"), Optional.empty());
+  private final Meters meters = new Meters(1, "shop", Path.of("none.db"), Optional.empty());
 
   @AfterEach
   void end() {
@@ -104,6 +108,33 @@ class MetersTest {
             "marmot_delay_seconds_bucket{origin=\"2\",le=\"0.2\"} 0",
             "marmot_delay_seconds_bucket{origin=\"2\",le=\"5.0\"} 1")
         .noneMatch(line -> line.contains("origin=\"1\""));
+  }
+
+  @Test
+  void conflictCounter_startsAtZero() {
+    meters.loggedConflicts(Map.of("DELETED", 12L));
+    assertThat(scrape().lines())
+        .contains(
+            "marmot_conflicts_logged_total{reason=\"DELETED\"} 12.0",
+            "marmot_conflicts_logged_total{reason=\"OVERWRITTEN\"} 0.0");
+  }
+
+  /** These functions take each fall of a gauge for a restart. */
+  @ParameterizedTest
+  @ValueSource(strings = {"marmot-alerts.yml", "marmot-dashboard.json"})
+  void queries_takeRatesOfCountersOnly(String file) throws IOException {
+    arrives(2, 1);
+    String metrics = scrape();
+    assertThat(
+            Pattern.compile("\\b(?:increase|i?rate|resets)\\((\\w+?)(?:_bucket|_sum|_count)?\\b")
+                .matcher(Files.readString(Path.of("../docs/operations", file)))
+                .results()
+                .map(found -> found.group(1)))
+        .isNotEmpty()
+        .allMatch(
+            name ->
+                metrics.contains("# TYPE " + name + " counter")
+                    || metrics.contains("# TYPE " + name + " histogram"));
   }
 
   @Test

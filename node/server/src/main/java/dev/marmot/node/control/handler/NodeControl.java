@@ -150,6 +150,9 @@ public final class NodeControl implements ControlPlane {
   @Override
   public String metrics() {
     meters.feed(feed.status());
+    if (node.store().doubt().isEmpty()) {
+      meters.loggedConflicts(node.store().kept().loggedConflicts());
+    }
     return meters.scrape(
         status.status(StatusRequest.getDefaultInstance()),
         shards.show(ShardsRequest.getDefaultInstance()),
