@@ -15,17 +15,12 @@ from ..command import expect
 from ..node import free_ports, wait
 from ..program import failures
 from ..tools import Service, installed, output
-from . import shop
+from . import contracts, shop
 from .follower import Follower
+from .peers import nats_server
 from .progress import await_sink, feed_of
 
 SECRETS = {"MARMOT_SINK_BUS_SECRET": "a token", "MARMOT_SINK_HOOK_SECRET": "a key"}
-
-
-def nats_server(home, port, *options):
-    """With JetStream."""
-    return Service(home, "nats-server", ["nats-server", "-js", "-a", "127.0.0.1", "-p", str(port), "-sd", home,
-                                         *options], port)
 
 
 def follow_files(folder, path):
@@ -101,13 +96,20 @@ def main():
     """scripts/check-feed."""
     parser = command.parser("check-feed", """\
 Keeps four SQLite files equal to a cluster from its change feed alone: through NATS JetStream, a webhook, files and a
-subscription. Nodes, the NATS server and the consumers are killed meanwhile. Needs nats-server and zstd.
+subscription. Nodes, the NATS server and the consumers are killed meanwhile. Before that, holds one node against the
+contracts of other systems: TLS, signatures, size limits, EventSource, OTLP and the alert rules.
+Needs nats-server, zstd, openssl, promtool, chromium and chromedriver.
 Exit code 0: all are equal, value by value, and no transaction was missing, torn or out of order.""")
     parser.add_argument("--seconds", type=float, default=20, help="how long the kills last at least (%(default)s)")
+    parser.add_argument("--contracts", action="store_true", help="check only the contracts")
     options = parser.parse_args()
     os.environ.update(SECRETS)
     with command.folder(options.dir, "feed") as home, contextlib.ExitStack() as stack:
-        python = os.path.join(installed("nats-py~=2.9", "standardwebhooks~=1.0"), "python")
+        tools = installed("nats-py~=2.9", "standardwebhooks~=1.0", "opentelemetry-proto~=1.30")
+        contracts.check(f"{home}/contracts", tools)
+        if options.contracts:
+            return
+        python = os.path.join(tools, "python")
         bus, hook = free_ports(2)
         nodes = new_nodes(home, 3, "--cluster=shop", f"--sink=log file:{home}/log rotate-size=1MiB compress=zstd")
         for node in nodes:

@@ -21,6 +21,7 @@ from .progress import await_sink, feed_of, position_of
 PACKAGES = ("moto[server]~=5.1", "wsgidav~=4.3", "cheroot>=10")
 STORE = "_snapshots"
 PASSWORD = "a password"
+SSH_TYPES = ("ed25519", "rsa")
 
 
 @contextlib.contextmanager
@@ -30,9 +31,9 @@ def moto(home):
     os.environ.update(AWS_ACCESS_KEY_ID="checker", AWS_SECRET_ACCESS_KEY="secret")
     os.environ.pop("AWS_CA_BUNDLE", None)  # there is no TLS here, and older versions of rclone fail with it
     with Service(home, "s3", [os.path.join(installed(*PACKAGES), "moto_server"), "-p", str(port)], port):
-        with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/backups", method="PUT")):
+        with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/backups.2026", method="PUT")):
             pass
-        yield f"s3://backups/shop?endpoint=http://127.0.0.1:{port}"
+        yield f"s3://backups.2026/shop?endpoint=http://127.0.0.1:{port}"
 
 
 @contextlib.contextmanager
@@ -121,10 +122,30 @@ def new_life(home, url, options, last):
     shop.expect_equal("the new life of the cluster", f"{home}/newest.db", last)
 
 
+def make_keys(home: str) -> None:
+    """The identities key, which has no comments, and one for each of SSH_TYPES; key.pub lists all recipients."""
+    pathlib.Path(home, "key").write_text(output("age-keygen").splitlines()[-1], "ascii")
+    recipients = output("age-keygen", "-y", f"{home}/key")
+    for kind in SSH_TYPES:
+        output("ssh-keygen", "-t", kind, "-N", "", "-f", f"{home}/{kind}")
+        recipients += pathlib.Path(home, f"{kind}.pub").read_text("utf-8")
+    pathlib.Path(home, "key.pub").write_text(recipients, "utf-8")
+
+
+def with_ssh_keys(home: str, url: str) -> None:
+    """Each recipient opens what the node has stored, and Marmot opens what age has encrypted for one."""
+    part = next(pathlib.Path(home).glob("store/*/parts/*"))
+    original = part.read_bytes()
+    for kind in SSH_TYPES:
+        output("age", "-d", "-i", kind, "-o", "part.zst", str(part), cwd=home)
+        output("age", "-R", f"{kind}.pub", "-o", str(part), "part.zst", cwd=home)
+        expect(f"an {kind} key of SSH", marmot("snapshot", "inspect", url, f"--snapshot-key={home}/{kind}"), "sound")
+        part.write_bytes(original)
+
+
 def round_trip(home, url):
-    """All commands, with a key of which the node has only the public half."""
-    output("age-keygen", "-o", f"{home}/key")
-    output("age-keygen", "-y", "-o", f"{home}/key.pub", f"{home}/key")
+    """All commands, with keys of which the node has only the public halves."""
+    make_keys(home)
     nodes = new_nodes(home, 1, f"--snapshot-store={url}", "--snapshot-ship-every=500ms", "--enable-snapshot",
                       f"--snapshot-key={home}/key.pub")
     nodes[0].create(shop.SCHEMA)
@@ -141,6 +162,8 @@ def round_trip(home, url):
     shop.expect_equal("restore", f"{home}/restored.db", last)
     expect("without Marmot", output("sh", "-c", 'for part in store/*/parts/*; do age -d -i key "$part" | zstd -d; done'
                                     " > by-hand.db && sqlite3 by-hand.db .tables", cwd=home), "ledger")
+    if url.startswith("sftp"):  # keys do not depend on the protocol
+        with_ssh_keys(home, f"{home}/store")
     expect("--save-snapshot", output(*nodes[0].command(), "--save-snapshot", timeout=120), "stored ")
 
 
