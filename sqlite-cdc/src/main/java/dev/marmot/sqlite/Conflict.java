@@ -93,6 +93,8 @@ public record Conflict(
     RENUMBERED,
     /** Its node had not sent it when it lost the right to write, or never had that right. */
     ROLLED_BACK,
+    /** The first start merged its file, and the row that it references was not taken. */
+    ORPHANED,
     /** Written by earlier versions: a local write that was not ordered yet stood in the way. */
     PENDING
   }

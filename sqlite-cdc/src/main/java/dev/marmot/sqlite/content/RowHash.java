@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * the key count in the order of their names, so that files whose columns stand in another order
  * compare. Immutable.
  */
-final class RowHash {
+public final class RowHash {
   private static final Hasher128 XXH3 = Hashing.xxh3_128();
 
   private static final int TEXT = 3;
@@ -38,6 +38,13 @@ final class RowHash {
 
   static HashStream128 stream() {
     return XXH3.hashStream();
+  }
+
+  /** Of values in the given order. */
+  public static byte[] ofValues(List<SqliteValue> values) {
+    HashStream128 hash = stream();
+    values.forEach(value -> append(value, hash));
+    return hash.get().toByteArray();
   }
 
   /** The columns outside the key as they count. */

@@ -18,10 +18,10 @@ public final class StandbyTrigger {
   private StandbyTrigger() {}
 
   /** Numbers from that of the first document on are logged by Marmot alone, or change nothing. */
-  private static String text(String message) {
+  public static String text(String name, String message) {
     return "CREATE TRIGGER %s BEFORE INSERT ON %s WHEN NEW.tbl<>%d AND NEW.tbl<%d AND NOT EXISTS(SELECT 1 FROM %s) BEGIN SELECT RAISE(ABORT,'%s'); END"
         .formatted(
-            NAME,
+            name,
             HookSql.LOG,
             Hooks.NO_TABLE,
             DocumentTables.FIRST_NUMBER,
@@ -33,14 +33,14 @@ public final class StandbyTrigger {
   public static boolean is(Connection connection, Optional<String> message) throws SQLException {
     return Statements.text(
             connection, "SELECT sql FROM main.sqlite_schema WHERE name='" + NAME + "'")
-        .equals(message.map(StandbyTrigger::text));
+        .equals(message.map(words -> text(NAME, words)));
   }
 
   /** Creates, replaces or drops the trigger. In a transaction. */
   public static void set(Connection connection, Optional<String> message) throws SQLException {
     Statements.execute(connection, "DROP TRIGGER IF EXISTS main." + NAME);
     if (message.isPresent()) {
-      Statements.execute(connection, text(message.get()));
+      Statements.execute(connection, text(NAME, message.get()));
     }
   }
 

@@ -74,20 +74,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
     return open(database, options, () -> {});
   }
 
-  /**
-   * The same.
-   *
-   * @param first what has to see the file as it is when the hooks are installed for the first time
-   */
+  /** The same; {@code first} sees the file as it is at the first installation of the triggers. */
   public static SqliteReplicaStore open(Path database, StoreOptions options, Hooks.Moment first) {
     return open(new Placeholder(database, database), database, options, first);
   }
 
-  /**
-   * The same, but a database without tables stays untouched until it gets some.
-   *
-   * @param holder what {@link Placeholder#prepare} returned
-   */
+  /** The same on what {@link Placeholder#prepare} returned: an empty database stays untouched. */
   public static SqliteReplicaStore open(
       Placeholder placeholder, Path holder, StoreOptions options, Hooks.Moment first) {
     Path database = placeholder.database();
@@ -340,6 +332,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** What is known of the schema and its changes. */
   public SchemaView schema() {
     return new SchemaView(file, this::begin);
+  }
+
+  /** For a first start at which the files differ. */
+  public MergeView merging() {
+    return new MergeView(file, options);
   }
 
   /** With which it was opened. */

@@ -220,20 +220,27 @@ record StoreSides(
 
   /** Makes the application's writes fail with a message, or succeed again. */
   void refuseWrites(Optional<String> message) throws SQLException {
-    Connection connection = write.connection();
-    if (StandbyTrigger.is(connection, message)) {
-      return;
+    if (!StandbyTrigger.is(write.connection(), message)) {
+      changeOwnObjects(
+          "set whether the application may write", in -> StandbyTrigger.set(in, message));
     }
-    String what = "set whether the application may write";
-    Waiting.Action<Boolean> set =
+  }
+
+  /**
+   * Creates or drops objects of Marmot's own, in a transaction; the application's schema stays
+   * known.
+   */
+  void changeOwnObjects(String what, StatusSide.Walk change) throws SQLException {
+    Connection connection = write.connection();
+    Waiting.Action<Boolean> action =
         () -> {
-          StandbyTrigger.set(connection, message);
+          change.over(connection);
           return true;
         };
     var unused =
         schema.isPresent()
-            ? schema.get().apply().writeOwnTables(what, set)
-            : Waiting.immediately(connection, what, set);
+            ? schema.get().apply().writeOwnTables(what, action)
+            : Waiting.immediately(connection, what, action);
   }
 
   /**
