@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** This node's part in all raft logs: life cycle, leadership, calls to other nodes. Thread-safe. */
@@ -98,6 +99,11 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    */
   CompletionStage<Void> remove(NodeId node, boolean force);
 
+  /** Fails as {@link #remove} would because of the members that are up; changes nothing. */
+  default CompletionStage<Void> checkRemoval(NodeId node, boolean force) {
+    return CompletableFuture.completedFuture(null);
+  }
+
   /**
    * Makes a member vote in all logs, or in none. May be asked of any member, and again after it
    * broke off.
@@ -120,6 +126,11 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
    * @return completes when it leads nothing; exceptionally with a message that says what it leads
    */
   CompletionStage<Void> drain(NodeId node);
+
+  /** Whether this node is drained. */
+  default boolean isDrained() {
+    return false;
+  }
 
   /**
    * Spreads leaders evenly again: moves by hand count no more, and no node is drained any more.

@@ -56,7 +56,7 @@ final class ChangeQueue {
   }
 
   private static ChangeException notNow(@Nullable Throwable cause) {
-    String message = "this node is starting or stopping; try again";
+    String message = "this node is starting or stopping; see `marmot status`, and try again";
     return cause == null
         ? new ChangeException(ChangeException.Outcome.NOT_NOW, message)
         : new ChangeException(ChangeException.Outcome.NOT_NOW, message, cause);

@@ -1,6 +1,7 @@
 package dev.marmot.raft.ratis;
 
 import com.google.protobuf.Empty;
+import dev.marmot.proto.v1.AliveReply;
 import dev.marmot.proto.v1.AliveRequest;
 import dev.marmot.proto.v1.TransferReply;
 import dev.marmot.proto.v1.TransferRequest;
@@ -28,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +48,7 @@ final class Leadership {
   private static final Logger log = LoggerFactory.getLogger(Leadership.class);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration SETTLE = Duration.ofSeconds(2);
-  private static final Duration DRAIN_LIMIT = Duration.ofSeconds(20);
+  private static final Duration ASK_TARGET = Duration.ofSeconds(2);
   private static final Duration TICK = Duration.ofMillis(250);
   private static final Duration CALM_TICK = Duration.ofSeconds(1);
 
@@ -101,13 +101,27 @@ final class Leadership {
     return Map.ofEntries(
         TRANSFER.by(this::handle),
         PIN.atOnce(this::pin),
-        DRAIN.by(request -> drained()),
+        DRAIN.by(
+            request ->
+                new Draining(members, copies, logs, gate, timer).run().thenApply(done -> EMPTY)),
         REBALANCE.by(request -> unpinned()));
   }
 
   /** By the operator: it stays there. */
   CompletableFuture<Void> transfer(LogId shard, NodeId to) {
-    return move(shard, to).thenRun(() -> pinEverywhere(shard, to));
+    return MemberCalls.ALIVE
+        .call(peers.to(to), AliveRequest.getDefaultInstance(), ASK_TARGET)
+        .exceptionally(silent -> AliveReply.getDefaultInstance()) // the move reports it
+        .thenCompose(
+            target ->
+                target.getDrained()
+                    ? CompletableFuture.<Void>failedFuture(
+                        new ChangeException(
+                            Outcome.NOT_NOW,
+                            cannotMove(shard, to)
+                                + "it is drained; run `marmot rebalance`, which ends all drains and moves, or choose another node"))
+                    : move(shard, to))
+        .thenRun(() -> pinEverywhere(shard, to));
   }
 
   private void pinEverywhere(LogId log, NodeId to) {
@@ -130,7 +144,7 @@ final class Leadership {
 
   CompletableFuture<Void> drain(NodeId node) {
     return DRAIN
-        .call(peers.to(node), EMPTY, DRAIN_LIMIT.plusSeconds(5))
+        .call(peers.to(node), EMPTY, Draining.LIMIT.plusSeconds(5))
         .handle(
             (reply, failure) -> {
               if (failure != null) {
@@ -149,43 +163,6 @@ final class Leadership {
     return failure instanceof RuntimeException known ? known : new CompletionException(failure);
   }
 
-  /** Gives up what this node leads; completes when it leads nothing. */
-  private CompletableFuture<Empty> drained() {
-    List<LogId> alone =
-        copies.logs().stream()
-            .filter(id -> logs.leads(id) && logs.successors(id).isEmpty())
-            .toList();
-    if (!alone.isEmpty()) {
-      return CompletableFuture.failedFuture(
-          new ChangeException(
-              Outcome.NOT_NOW,
-              "cannot drain %s: no other voting member of %s is up; start one first"
-                  .formatted(self, alone)));
-    }
-    gate.drain(true);
-    CompletableFuture<Empty> done = new CompletableFuture<>();
-    long deadline = System.nanoTime() + DRAIN_LIMIT.toNanos();
-    var check =
-        timer.scheduleWithFixedDelay(
-            () -> {
-              List<LogId> left = copies.logs().stream().filter(logs::leads).toList();
-              if (left.isEmpty()) {
-                done.complete(EMPTY);
-              } else if (System.nanoTime() > deadline) {
-                gate.drain(false);
-                done.completeExceptionally(
-                    new ChangeException(
-                        Outcome.NOT_NOW,
-                        "cannot drain %s: after %d s it still leads %s; check that others are up"
-                            .formatted(self, DRAIN_LIMIT.toSeconds(), left)));
-              }
-            },
-            50,
-            50,
-            TimeUnit.MILLISECONDS);
-    return done.whenComplete((reply, failure) -> check.cancel(false));
-  }
-
   /** Tells everybody that is up. Waits. */
   void rebalance() {
     for (Member member : members.all()) {
@@ -202,7 +179,7 @@ final class Leadership {
 
   private CompletableFuture<Empty> unpinned() {
     pins.clear();
-    gate.drain(false);
+    gate.endDrain();
     return CompletableFuture.supplyAsync(
         () -> {
           balancer.request(System.nanoTime());
@@ -228,7 +205,11 @@ final class Leadership {
     }
     NodeId leader = logs.leader(shard).orElse(null);
     if (leader == null) {
-      return failed(shard, to, Outcome.NOT_NOW, "it has no leader now");
+      return CompletableFuture.failedFuture(
+          new ChangeException(
+              Outcome.NOT_NOW,
+              cannotMove(shard, to)
+                  + "it has no leader now, and only a majority of the voting members can elect one; see `marmot status`"));
     }
     return leader.equals(self)
         ? logs.transfer(shard, to).thenCompose(error -> answered(shard, to, error))
@@ -254,17 +235,13 @@ final class Leadership {
   private static CompletableFuture<Void> answered(LogId shard, NodeId to, @Nullable String error) {
     return error == null
         ? CompletableFuture.completedFuture(null)
-        : failed(shard, to, Outcome.NOT_NOW, error);
-  }
-
-  private static <T> CompletableFuture<T> failed(
-      LogId shard, NodeId to, Outcome outcome, String why) {
-    return CompletableFuture.failedFuture(
-        new ChangeException(
-            outcome,
-            cannotMove(shard, to)
-                + why
-                + "; check that n%d is up, try again".formatted(to.value())));
+        : CompletableFuture.failedFuture(
+            new ChangeException(
+                Outcome.NOT_NOW,
+                cannotMove(shard, to)
+                    + (error.contains("TIMED_OUT") ? to + " did not take over in time" : error)
+                    + "; check with `marmot top` that %s is up and REPLICATING, and try again"
+                        .formatted(to)));
   }
 
   private static String cannotMove(LogId shard, NodeId to) {

@@ -38,6 +38,7 @@ final class LeadershipGate {
 
   private final Supplier<Set<LogId>> forbidden;
   private volatile boolean drained;
+  private volatile Set<NodeId> drainedOthers = Set.of();
   private final RaftServer server;
   private final RaftNames groups;
   private final LocalLogs logs;
@@ -81,9 +82,26 @@ final class LeadershipGate {
     return forbidden.get().isEmpty() && !drained;
   }
 
-  /** Gives everything up, until it is told otherwise or starts again. Thread-safe. */
-  void drain(boolean begin) {
-    drained = begin;
+  /** Thread-safe. */
+  boolean isDrained() {
+    return drained;
+  }
+
+  /**
+   * Gives everything up, until it is told otherwise or starts again. Thread-safe.
+   *
+   * @param others that are drained, and would not take over
+   */
+  void drain(Set<NodeId> others) {
+    drainedOthers = Set.copyOf(others);
+    drained = true;
+    hurry();
+  }
+
+  /** Thread-safe. */
+  void endDrain() {
+    drainedOthers = Set.of();
+    drained = false;
     hurry();
   }
 
@@ -141,7 +159,9 @@ final class LeadershipGate {
 
   /** To one of the others that are up; with nobody there the log has no leader, as it must be. */
   private void leave(LogId log) {
-    List<NodeId> others = logs.successors(log);
+    List<NodeId> live = logs.successors(log);
+    List<NodeId> willing = live.stream().filter(node -> !drainedOthers.contains(node)).toList();
+    List<NodeId> others = willing.isEmpty() ? live : willing;
     NodeId to = others.isEmpty() ? null : others.get(turn++ % others.size());
     CompletableFuture<@Nullable String> left = logs.transfer(log, to);
     var unused =

@@ -143,6 +143,7 @@ public final class MemberCalls {
         .setMember(now.getMember())
         .setMayLead(gate.open() && !members.isWitness())
         .setWitness(members.isWitness())
+        .setDrained(gate.isDrained())
         .setShards(now.getShards())
         .setShardsVersion(now.getShardsVersion())
         .build();

@@ -150,9 +150,7 @@ final class MembershipChange {
     if (in.isEmpty()) {
       throw new IllegalStateException(what + "it is not a member of the cluster");
     }
-    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
-    after.remove(node);
-    checkQuorum(after, force, what, "start the others first, or force it");
+    checkRemoval(node, force);
     Optional<Member> address =
         members.all().stream().filter(member -> member.id().equals(node)).findFirst();
     ConfigureRequest.Builder request = ConfigureRequest.newBuilder().setRemove(node.value());
@@ -162,6 +160,13 @@ final class MembershipChange {
       logger.atInfo().addKeyValue("log", log).addKeyValue("node", node).log("member removed");
     }
     tell(node, address);
+  }
+
+  void checkRemoval(NodeId node, boolean force) {
+    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
+    after.remove(node);
+    checkQuorum(
+        after, force, "cannot remove " + node + ": ", "first start or remove those that are down");
   }
 
   void setVoting(NodeId node, boolean voting) throws InterruptedException {
@@ -237,9 +242,7 @@ final class MembershipChange {
       throw new ChangeException(
           Outcome.NOT_NOW,
           what
-              + ("only %d of %d voting members are up (%s), so there is no quorum; start the"
-                      + " others, or if they are lost for good recover with --force-new-cluster on one"
-                      + " that is left")
+              + "only %d of %d voting members are up (%s), and members cannot change without a quorum; start the others, or if they are lost for good, stop one that is left and run `marmot recover --force-new-cluster` on its file"
                   .formatted(up.size(), voters.size(), up));
     }
     after.stream()

@@ -255,6 +255,11 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public CompletionStage<Void> checkRemoval(NodeId node, boolean force) {
+    return change(now -> now.membership().checkRemoval(node, force));
+  }
+
+  @Override
   public CompletionStage<Void> setVoting(NodeId node, boolean voting) {
     return change(now -> now.membership().setVoting(node, voting));
   }
@@ -268,6 +273,12 @@ public final class RatisNode implements RaftNode {
   public CompletionStage<Void> drain(NodeId node) {
     Running now = running;
     return now == null ? ChangeQueue.notRunning() : now.leadership().drain(node);
+  }
+
+  @Override
+  public boolean isDrained() {
+    Running now = running;
+    return now != null && now.gate().isDrained();
   }
 
   @Override

@@ -78,7 +78,7 @@ final class Resharding {
       throw new ChangeException(
           otherwise,
           what
-              + "%s at %s does not answer: %s; all members must be up: start it or remove it, then"
+              + "%s at %s does not answer: %s; all members must be up: start it, or remove it while a majority is up, then"
                   .formatted(member.id(), member.address(), Failures.reason(e))
               + " try again",
           e);

@@ -109,7 +109,7 @@ final class StandStill {
           () -> begin(copy));
     } else {
       copy.trouble(
-          "the raft log of %s holds other entries than its leader %s has committed: move the raft-path of this node aside (not the SQLite file) and start it with --join"
+          "the raft log of %s holds other entries than its leader %s has committed: move the raft-path of this node aside (not the SQLite file) and start it with --join and --replace"
               .formatted(copy.log(), leader));
     }
   }

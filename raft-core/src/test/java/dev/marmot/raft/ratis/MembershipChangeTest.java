@@ -96,7 +96,7 @@ final class MembershipChangeTest {
     cluster.stop(2);
     assertThatThrownBy(() -> remove(1, 3, false))
         .hasMessageContaining("cannot remove n3: only 1 of the 2 voting members that remain are up")
-        .hasMessageContaining("start the others first, or force it");
+        .hasMessageContaining("first start or remove those that are down");
     remove(1, 2, false);
     remove(3, 1, false);
     await().atMost(TestCluster.PATIENCE).until(() -> cluster.failures.size() == 1);
