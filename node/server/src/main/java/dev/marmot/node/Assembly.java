@@ -19,7 +19,6 @@ import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
-import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
@@ -30,7 +29,7 @@ import dev.marmot.node.snapshot.SnapshotDonor;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.node.start.Admission;
 import dev.marmot.node.start.Claim;
-import dev.marmot.node.start.FirstContents;
+import dev.marmot.node.start.FirstRows;
 import dev.marmot.node.start.FirstStart;
 import dev.marmot.node.start.Startup;
 import dev.marmot.node.start.Startup.Prepared;
@@ -47,12 +46,10 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.ratis.RatisNode;
-import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.ConflictRetention;
 import dev.marmot.sqlite.store.SchemaView;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -118,13 +115,16 @@ final class Assembly {
     replicator.onFence(readings::fired);
     replicator.onOlderCopy(failed::accept);
     SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
-    FirstStart first = new FirstStart(prepared.content(), () -> store.state().position(), failed);
+    FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
+    FirstStart first =
+        new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);
     Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
         .forEach(handlers::putAll);
     handlers.putAll(ConflictCalls.handlers(store));
+    handlers.putAll(rows.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     handlers.putAll(dealer.handlers());
 
@@ -155,7 +155,8 @@ final class Assembly {
             raft,
             peers,
             availability.start(store, raft, format, meters));
-    Opened opened = new Opened(directory, prepared, first, readings, schemas, feed, availability);
+    Opened opened =
+        new Opened(directory, prepared, first, rows, readings, schemas, feed, availability);
     return serve(node, opened, late, meters);
   }
 
@@ -164,6 +165,7 @@ final class Assembly {
       NodeDirectory directory,
       Prepared prepared,
       FirstStart first,
+      FirstRows rows,
       VerifyReadings readings,
       SchemaWatch schemas,
       Feed feed,
@@ -183,7 +185,8 @@ final class Assembly {
         parts.add(new ReturningRows(self, config.database(), directory, replicator, store));
     ConflictExchange conflicts = parts.add(new ConflictExchange(raft, self, store, replicator));
     List<Supplier<Optional<String>>> obstacles = obstacles(node);
-    obstacles.addAll(List.of(recovery::state, first::state, returning::state));
+    obstacles.addAll(
+        List.of(recovery::state, first::state, opened.rows()::state, returning::state));
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
@@ -216,9 +219,12 @@ final class Assembly {
         .start(
             raft,
             (agreed, take) -> {
-              keep(prepared, replicator, agreed, take);
+              if (!first.isOver()) {
+                opened.rows().keep(agreed, take);
+              }
               takePart(raft, first, agreed);
               replicator.start(raft, () -> leadsOrderLog(raft));
+              opened.rows().allowWritesLater(failed);
               later.forEach(Runnable::run);
               opened.feed().start();
             });
@@ -325,12 +331,7 @@ final class Assembly {
 
   private SnapshotSaver saver(Replicator replicator) {
     return parts.add(
-        new SnapshotSaver(
-            self.toString(),
-            Version.current(),
-            () -> replicator.donate(Donation.Purpose.BACKUP),
-            Clock.systemUTC(),
-            work));
+        new SnapshotSaver(self.toString(), Version.current(), replicator, Clock.systemUTC(), work));
   }
 
   /**
@@ -360,22 +361,6 @@ final class Assembly {
     }
 
     return Optional.of(parts.add(new Admission(raft, config, failed)));
-  }
-
-  /** Notes in the file what the nodes agreed on at the first start. */
-  private void keep(Prepared prepared, Replicator replicator, FirstContent agreed, boolean take) {
-    if (agreed.equals(prepared.content())) {
-      return;
-    }
-    if (take) {
-      Path kept = Adoption.keepAside(config.database(), Instant.now());
-      log.atWarn()
-          .addKeyValue("copy", kept)
-          .log("replacing the file's rows with those of another node");
-      prepared.store().requireInstall();
-      replicator.doubtRows();
-    }
-    FirstContents.write(prepared.store(), agreed);
   }
 
   private boolean leadsOrderLog(RaftNode raft) {

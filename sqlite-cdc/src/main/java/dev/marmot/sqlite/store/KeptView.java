@@ -119,6 +119,24 @@ public final class KeptView {
         .withSchema("read the row", (in, schema) -> LosingRows.present(in, schema, losing));
   }
 
+  /** One entry of the conflict log, or of its archive. */
+  public Optional<Conflict> conflict(long id, boolean archived) {
+    List<Conflict> found = new ArrayList<>(1);
+    Predicate<LoggedConflict> first = entry -> entry.id() == id && !found.add(entry.conflict());
+    if (archived) {
+      archivedConflicts(id - 1, first);
+    } else {
+      conflicts(id - 1, first);
+    }
+    return found.stream().findFirst();
+  }
+
+  /** The tables with rows that reference the row under the same key, by declared foreign keys. */
+  public List<String> referencing(RowImage row) {
+    return status()
+        .withSchema("read the row", (in, schema) -> LosingRows.referencing(in, schema, row));
+  }
+
   /**
    * Writes the losing row of a conflict over the one that is there, as an application would.
    *
@@ -126,20 +144,16 @@ public final class KeptView {
    * @return the row; empty when there is no such entry
    */
   public Optional<RowImage> putBack(long id) {
-    List<LoggedConflict> found = new ArrayList<>(1);
-    conflicts(id - 1, entry -> entry.id() == id && !found.add(entry));
-    return writeLosing(found);
+    return writeLosing(conflict(id, false));
   }
 
   /** The same for an entry of the archive. */
   public Optional<RowImage> putBackArchived(long id) {
-    List<LoggedConflict> found = new ArrayList<>(1);
-    archivedConflicts(id - 1, entry -> entry.id() == id && !found.add(entry));
-    return writeLosing(found);
+    return writeLosing(conflict(id, true));
   }
 
-  private Optional<RowImage> writeLosing(List<LoggedConflict> found) {
-    Optional<RowImage> losing = found.stream().map(entry -> entry.conflict().losing()).findFirst();
+  private Optional<RowImage> writeLosing(Optional<Conflict> found) {
+    Optional<RowImage> losing = found.map(Conflict::losing);
     losing.ifPresent(
         row -> {
           var unused =

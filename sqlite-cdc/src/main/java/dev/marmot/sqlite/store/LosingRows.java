@@ -4,6 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.merge.DeclaredReference;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -14,6 +15,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -41,6 +44,21 @@ final class LosingRows {
       StoredRow row = reader.find(losing.key());
       return Optional.ofNullable(row).map(found -> found.image(table.get().shape(), 0));
     }
+  }
+
+  /** The tables with rows that reference the row under the same key. */
+  static List<String> referencing(Connection connection, DatabaseSchema schema, RowImage row)
+      throws SQLException {
+    Optional<TableSchema> table = table(schema, row);
+    Set<String> children = new TreeSet<>();
+    for (DeclaredReference reference : DeclaredReference.read(connection)) {
+      if (table.isPresent()
+          && reference.parent().equals(Sql.fold(row.table()))
+          && reference.isUsed(connection, table.get(), row.key())) {
+        children.add(reference.child());
+      }
+    }
+    return List.copyOf(children);
   }
 
   /** Writes the row, or deletes it when that is what lost; the application's triggers fire. */

@@ -6,12 +6,17 @@ import dev.marmot.node.control.ProtoJson;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
-import java.io.PrintWriter;
+import dev.marmot.proto.v1.RestoreConflictReply;
+import dev.marmot.proto.v1.RestoreConflictRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
 
 /** {@code marmot conflicts}. Confined to the main thread. */
 @Command(
@@ -64,11 +69,13 @@ final class ConflictsCommand extends PaneCommand {
               + " has separate ids.")
   private boolean archived;
 
-  private final PrintWriter err;
-
-  ConflictsCommand(Environment environment) {
+  private ConflictsCommand(Environment environment) {
     super(environment);
-    this.err = environment.err();
+  }
+
+  static CommandLine line(Environment environment) {
+    return new CommandLine(new ConflictsCommand(environment))
+        .addSubcommand("restore", new RestoreConflict(environment));
   }
 
   @Override
@@ -78,8 +85,10 @@ final class ConflictsCommand extends PaneCommand {
     }
     ConflictsReply first = page(0, 1);
     if (!archived && first.getArchived() > 0) {
-      err.println(first.getArchived() + " older lost rows are archived; list them with --archived");
-      err.flush();
+      note(first.getArchived() + " older lost rows are archived; list them with --archived");
+    }
+    if (first.getConflictsCount() == 0) {
+      noteUnknownTable(onlyTable);
     }
     long last = limit == 0 ? 0 : beforeNewest(first);
     boolean header = !json;
@@ -156,5 +165,48 @@ final class ConflictsCommand extends PaneCommand {
     table.appendTo(text);
     out().print(fit(text));
     out().flush();
+  }
+
+  /** {@code marmot conflicts restore}. */
+  @Command(
+      description =
+          "Writes a lost row version back, as a new write. Prints the row that it replaces.",
+      mixinStandardHelpOptions = true)
+  private static final class RestoreConflict extends ReplyCommand {
+    @ParentCommand private @Nullable ConflictsCommand parent;
+
+    @Parameters(paramLabel = "ID", description = "The id that this node lists.")
+    private long id;
+
+    @Option(names = "--archived", description = "The id is one of the archive.")
+    private boolean archived;
+
+    @Option(names = "--force", description = "Proceed even if rows get another parent.")
+    private boolean force;
+
+    private RestoreConflict(Environment environment) {
+      super(environment);
+    }
+
+    @Override
+    ExitCode run() {
+      RestoreConflictRequest request =
+          RestoreConflictRequest.newBuilder()
+              .setId(id)
+              .setArchived(archived || (parent != null && parent.archived))
+              .setSafe(!force)
+              .build();
+      RestoreConflictReply reply = node().change(stub -> stub.restoreConflict(request));
+      tell(
+          reply,
+          "restored %s %s%s"
+              .formatted(
+                  RowText.printable(reply.getTable()),
+                  RowText.of(reply.getKeyList()),
+                  reply.getReplacedCount() == 0
+                      ? ""
+                      : "; it replaces " + RowText.of(reply.getReplacedList())));
+      return ExitCode.OK;
+    }
   }
 }

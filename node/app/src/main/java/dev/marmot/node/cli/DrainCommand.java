@@ -28,7 +28,9 @@ final class DrainCommand extends ReplyCommand {
     int which = node.isEmpty() ? 0 : Numbers.node("node", node);
     DrainRequest request = DrainRequest.newBuilder().setNode(which).build();
     DrainReply reply = node().change(stub -> stub.drain(request));
-    tell(reply, "n" + reply.getNode() + " leads nothing");
+    tell(
+        reply,
+        "n" + reply.getNode() + " leads nothing until it restarts or you run `marmot rebalance`");
     return ExitCode.OK;
   }
 }

@@ -35,6 +35,7 @@ final class HeldCommand extends PaneCommand {
 
   @Override
   ExitCode run() {
+    noteUnknownTable(onlyTable);
     if (json) {
       printAll();
     } else {

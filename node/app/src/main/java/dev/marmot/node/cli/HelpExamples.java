@@ -70,6 +70,8 @@ final class HelpExamples {
       marmot conflicts --table orders --limit 20
       # Export the whole conflict log.
       marmot conflicts --json --limit 0 > conflicts.jsonl
+      # Write the lost version with id 7 back.
+      marmot conflicts restore 7
       # See why rows of one table were rejected.
       marmot held --table orders
       # Retry after you have fixed the cause.

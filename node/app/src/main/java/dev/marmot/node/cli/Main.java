@@ -139,7 +139,7 @@ public final class Main implements Runnable {
     all.put("position", () -> new PositionCommand(environment));
     all.put("wait", () -> new WaitCommand(environment));
     all.put("events", () -> new EventsCommand(environment));
-    all.put("conflicts", () -> new ConflictsCommand(environment));
+    all.put("conflicts", () -> ConflictsCommand.line(environment));
     all.put("held", () -> new HeldCommand(environment));
     all.put("retry", () -> new RetryCommand(environment));
     all.put("removals", () -> RemovalsCommand.line(environment));

@@ -42,6 +42,10 @@ final class PaneOptions {
 
   private String address() {
     String before = ((Main) command.root().userObject()).pane();
+    OptionSpec ofParent = command.parent() == null ? null : command.parent().findOption("--pane");
+    if (before == null && ofParent != null) {
+      before = ofParent.getValue(); // as in `marmot conflicts --pane X restore 7`
+    }
     if (pane != null && before != null && !pane.equals(before)) {
       throw new ControlException(
           Kind.INVALID,

@@ -17,7 +17,8 @@ final class RemoveCommand extends ReplyCommand {
 
   @Option(
       names = "--force",
-      description = "Proceed even if the remaining live nodes have no quorum.")
+      description =
+          "Skip the checks that no rows are lost and that a quorum remains. Still needs a quorum now.")
   private boolean force;
 
   RemoveCommand(Environment environment) {

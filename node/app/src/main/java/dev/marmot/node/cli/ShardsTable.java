@@ -30,6 +30,10 @@ final class ShardsTable {
     }
     StringBuilder text = new StringBuilder();
     table.appendTo(text);
+    List<Integer> drained = shards.getOrder().getDrainedList();
+    if (!drained.isEmpty()) {
+      text.append("\ndrained until a restart or `marmot rebalance`: ").append(nodes(drained));
+    }
     return text.toString().stripTrailing();
   }
 

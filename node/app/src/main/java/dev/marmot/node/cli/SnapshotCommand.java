@@ -2,8 +2,11 @@ package dev.marmot.node.cli;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.Limits;
 import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.snapshot.SnapshotSaver;
+import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
@@ -13,6 +16,7 @@ import dev.marmot.sqlite.backup.SnapshotInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -92,6 +96,13 @@ final class SnapshotCommand implements Runnable {
     @Option(names = "--replace", description = "Overwrite FILE if it is an earlier backup.")
     private boolean replace;
 
+    @Option(
+        names = "--timeout",
+        paramLabel = "TIME",
+        description =
+            "Maximum wait for pending writes to replicate; default: until 30s without progress.")
+    private @Nullable String timeout;
+
     @Option(names = "--json", description = "Print one JSON object.")
     private boolean json;
 
@@ -105,11 +116,12 @@ final class SnapshotCommand implements Runnable {
           SaveSnapshotRequest.newBuilder()
               .setFile(file.isEmpty() ? "" : Path.of(file).toAbsolutePath().normalize().toString())
               .setReplace(replace)
+              .setTimeoutMillis(
+                  timeout == null
+                      ? 0
+                      : Math.max(1, Numbers.duration("timeout", timeout).toMillis()))
               .build();
-      SaveSnapshotReply reply =
-          showing(
-              ControlGrpc.getSaveSnapshotMethod(),
-              node -> node.change(PaneClient.READS_FILES, stub -> stub.saveSnapshot(request)));
+      SaveSnapshotReply reply = save(request);
       out()
           .println(
               json
@@ -125,6 +137,25 @@ final class SnapshotCommand implements Runnable {
                               reply.getBytes(),
                               reply.getTookMillis()));
       return ExitCode.OK;
+    }
+
+    /** Waits for its turn: a store's regular snapshot may be under way. */
+    private SaveSnapshotReply save(SaveSnapshotRequest request) throws InterruptedException {
+      long deadline = System.nanoTime() + Limits.timeout(request.getTimeoutMillis()).toNanos();
+      Backoff backoff = new Backoff(Duration.ofSeconds(1));
+      while (true) {
+        try {
+          return showing(
+              ControlGrpc.getSaveSnapshotMethod(),
+              step -> !json && step.equals(SnapshotSaver.WAITING),
+              node -> node.change(PaneClient.READS_FILES, stub -> stub.saveSnapshot(request)));
+        } catch (ControlException e) {
+          if (e.kind() != Kind.BUSY || System.nanoTime() - deadline > 0) {
+            throw e;
+          }
+          backoff.pause();
+        }
+      }
     }
   }
 

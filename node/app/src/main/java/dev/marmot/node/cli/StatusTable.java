@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.SchemaStatus;
 import dev.marmot.proto.v1.StatusReply;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -19,7 +20,13 @@ final class StatusTable {
         .append(" of cluster ")
         .append(status.getCluster());
     text.append(": ").append(status.getState());
-    text.append(status.getReady() ? ", ready" : ", not ready").append('\n');
+    if (status.getMembersList().stream()
+        .anyMatch(member -> member.getNode() == status.getNode() && member.getDrained())) {
+      text.append(", drained");
+    }
+    text.append(status.getReady() ? ", ready" : ", not ready");
+    status.getReasonsList().stream().findFirst().ifPresent(why -> text.append(": ").append(why));
+    text.append('\n');
     TextTable facts =
         new TextTable().row("  version", status.getVersion()).row("  format", format(status));
     if (status.getMembersList().stream()
@@ -37,7 +44,9 @@ final class StatusTable {
     if (!status.getCatchingUp().isEmpty()) {
       text.append("\ncatching up: ").append(status.getCatchingUp());
     }
-    status.getReasonsList().forEach(reason -> text.append("\nnot ready: ").append(reason));
+    status.getReasonsList().stream()
+        .skip(1)
+        .forEach(reason -> text.append("\nnot ready: ").append(reason));
     status.getWarningsList().forEach(warning -> text.append("\nwarning: ").append(warning));
     witnesses(text, status);
     if (!status.getLastError().isEmpty()) {
@@ -133,8 +142,14 @@ final class StatusTable {
 
   /** The node, with its role unless it is a voting server. */
   static String name(MemberStatus member) {
-    String role = member.getNonVoting() ? " (non-voting)" : "";
-    return "n" + member.getNode() + (member.getWitness() ? " (witness)" : role);
+    List<String> roles = new ArrayList<>();
+    if (member.getWitness() || member.getNonVoting()) {
+      roles.add(member.getWitness() ? "witness" : "non-voting");
+    }
+    if (member.getDrained()) {
+      roles.add("drained");
+    }
+    return "n" + member.getNode() + (roles.isEmpty() ? "" : " (" + String.join(", ", roles) + ")");
   }
 
   /** A witness's problem endangers the servers, so each of them shows it. */

@@ -43,7 +43,7 @@ abstract class StoreCommand implements Callable<Integer> {
 
   /** {@code marmot snapshot list}. */
   @Command(
-      description = "Lists a store's snapshots and the changes after each.",
+      description = "Lists a store's snapshots and how far each restores.",
       mixinStandardHelpOptions = true)
   static final class ListSnapshots extends StoreCommand {
     @Option(names = "--json", description = "Print one JSON object.")
@@ -55,8 +55,10 @@ abstract class StoreCommand implements Callable<Integer> {
 
     @Override
     String run(Archive archive) throws IOException {
-      Holdings holdings = archive.holdings();
-      TextTable table = new TextTable().row("HISTORY", "SAVED", "POSITION", "BYTES", "CHANGES TO");
+      Holdings holdings = archive.existingHoldings();
+      TextTable table =
+          new TextTable()
+              .row("HISTORY", "SAVED", "POSITION", "BYTES", "CHANGES TO", "RESTORES UP TO");
       JsonArray all = new JsonArray();
       for (StoredFile snapshot : holdings.snapshots()) {
         long bytes = holdings.bytes(snapshot);
@@ -66,7 +68,8 @@ abstract class StoreCommand implements Callable<Integer> {
             snapshot.time().toString(),
             "" + snapshot.position(),
             "%,d".formatted(bytes),
-            "" + reach);
+            "" + reach,
+            holdings.reachTime(snapshot).toString());
         all.add(
             JsonObject.of(
                 "history",
@@ -78,7 +81,9 @@ abstract class StoreCommand implements Callable<Integer> {
                 "bytes",
                 bytes,
                 "changesTo",
-                reach));
+                reach,
+                "restoresUpTo",
+                holdings.reachTime(snapshot)));
       }
       if (json) {
         return JsonObject.of("snapshots", all).encode();
@@ -118,7 +123,7 @@ abstract class StoreCommand implements Callable<Integer> {
         throw new ControlException(
             Kind.INVALID, "keep: %s (got %s)".formatted(e.getMessage(), keep), e);
       }
-      List<StoredFile> surplus = policy.surplus(archive.holdings(), Instant.now());
+      List<StoredFile> surplus = policy.surplus(archive.existingHoldings(), Instant.now());
       if (dry) {
         return surplus.stream().map(file -> file.name() + "\n").collect(Collectors.joining())
             + surplus.size()

@@ -2,8 +2,12 @@ package dev.marmot.node.cli;
 
 import dev.marmot.proto.v1.ChangesRequest;
 import io.vertx.core.json.JsonObject;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -17,6 +21,11 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class WatchCommand extends PaneCommand {
+  /** As `snapshot restore --at` reads it. */
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSX", Locale.ROOT)
+          .withZone(ZoneOffset.UTC);
+
   private static final Map<String, String> WORDS =
       Map.of("c", "insert", "u", "update", "d", "delete", "r", "row");
 
@@ -44,6 +53,7 @@ final class WatchCommand extends PaneCommand {
 
   @Override
   ExitCode run() {
+    tables.stream().filter(table -> table.matches("[^*?\\[,]+")).forEach(this::noteUnknownTable);
     node()
         .watch(
             ChangesRequest.newBuilder().setFrom(from).setTables(String.join(",", tables)).build(),
@@ -66,7 +76,9 @@ final class WatchCommand extends PaneCommand {
   private static String line(JsonObject event) {
     JsonObject source = event.getJsonObject("source");
     String head =
-        source.getLong("position")
+        TIME.format(Instant.ofEpochMilli(event.getLong("ts_ms")))
+            + " "
+            + source.getLong("position")
             + (source.getBoolean("snapshot")
                 ? " snapshot "
                 : " n" + source.getInteger("origin") + " ");

@@ -67,7 +67,11 @@ class NoQuorumTest {
 
       assertUnavailable("has no leader now", "move", "--shard", "1", "--to", "1", pane);
       assertUnavailable(unknown + ".*all members must be up", "shards", "set", "4", pane);
-      assertUnavailable("does not replicate: .*no raft log has one", "remove", "--node", "2", pane);
+      assertUnavailable("without a quorum.*marmot recover", "remove", "--node", "2", pane);
+      await()
+          .atMost(Duration.ofSeconds(20))
+          .untilAsserted(
+              () -> assertUnavailable("no raft log has one", "writers", "primary", pane));
       assertUnavailable("cannot compare: ", "verify", "--wait", "1s", pane);
       assertUnavailable("cannot confirm within", "barrier", "--timeout", "300ms", pane);
       assertThat(marmot("status", "--pane", pane.toString())).isZero();

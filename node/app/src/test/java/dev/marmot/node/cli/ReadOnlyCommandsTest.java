@@ -41,6 +41,7 @@ class ReadOnlyCommandsTest {
           "doctor $db",
           "doctor $db --plan $dir/migration.sql",
           RECOVER,
+          "cleanup --dry-run $db",
           "config check $dir/marmot.yaml",
           "config show $dir/marmot.yaml",
           "snapshot inspect $db",
@@ -85,7 +86,7 @@ class ReadOnlyCommandsTest {
           ("run,retry,removals accept,removals retry,schema apply,move,drain,rebalance,join,remove,"
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
-                  + "primary move,primary keep-unsent,writers,cleanup,demo,bench,warm-up")
+                  + "primary move,primary keep-unsent,writers,conflicts restore,voting,demo,bench,warm-up")
               .split(",", -1));
 
   private final StringWriter output = new StringWriter();

@@ -40,7 +40,7 @@ class StatusTableTest {
   @Test
   void whatANodeWaitsFor_isTold() {
     assertThat(StatusTable.render(StatusReply.newBuilder().addReasons("no leader").build()))
-        .endsWith("not ready: no leader");
+        .matches("(?s)[^\\n]*not ready: no leader\\n.*");
   }
 
   private static MemberStatus member(int node, long position) {

@@ -208,7 +208,7 @@ class WrongInputsTest {
         wrong(
             RUN + "$dir/none.db --raft-path $dir/r1",
             1,
-            "cannot open .*/none.db: there is no such file; let the application create it, or"),
+            "cannot open .*/none.db: there is no such file; .*--join.*let the application create"),
         wrong(RUN + "$dir/plain --raft-path $dir/r2", 1, "it is not a SQLite database, or it is"),
         wrong(
             RUN + "$dir/a.db --raft-path $dir/plain",

@@ -44,6 +44,19 @@ public record Archive(ObjectStore store, Packing packing) {
     }
   }
 
+  /** The same for an operator, who may have misspelt the store. */
+  public Holdings existingHoldings() throws IOException {
+    Holdings holdings = holdings();
+    if (holdings.sizes().isEmpty()) {
+      try {
+        store.checkUnused();
+      } catch (IOException e) {
+        throw failure("look into", e);
+      }
+    }
+    return holdings;
+  }
+
   IOException failure(String what, IOException cause) {
     String why =
         cause instanceof FileSystemException ? FileFaults.advice(cause) : cause.getMessage();
@@ -132,6 +145,7 @@ public record Archive(ObjectStore store, Packing packing) {
       LongSupplier reached,
       Path scratch)
       throws IOException {
+    Instant began = Instant.now();
     List<FeedPiece> pieces = next(feed, reached, after);
     if (pieces.isEmpty()) {
       return after;
@@ -151,9 +165,12 @@ public record Archive(ObjectStore store, Packing packing) {
                   : next(feed, reached, last.getPosition());
         }
       }
+      // The time up to which the store is complete; a full part leaves a backlog behind.
+      Instant newest = Instant.ofEpochMilli(last.getMillis());
+      boolean full = Files.size(scratch) >= PART_BYTES && last.getMillis() > 0;
+      Instant upTo = full || newest.isAfter(began) ? newest : began;
       store.put(
-          new StoredFile(
-                  history, Sort.CHANGES, after, last.getPosition(), Instant.now(), packing.suffix())
+          new StoredFile(history, Sort.CHANGES, after, last.getPosition(), upTo, packing.suffix())
               .name(),
           scratch);
       return last.getPosition();

@@ -9,6 +9,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** A store in a directory of this machine, which may be mounted from elsewhere. Immutable. */
 record DirectoryStore(Path root) implements ObjectStore {
@@ -54,6 +55,19 @@ record DirectoryStore(Path root) implements ObjectStore {
         } else if (Files.isDirectory(file) && !file.endsWith("lost+found")) {
           list(file, depth - 1, sizes);
         }
+      }
+    }
+  }
+
+  @Override
+  public void checkUnused() throws IOException {
+    if (!Files.isDirectory(root)) {
+      throw new IOException("there is no such directory; check the path");
+    }
+    try (Stream<Path> files = Files.list(root)) {
+      if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
+        throw new IOException(
+            "the directory has other files, and no snapshots; give the directory of --snapshot-store");
       }
     }
   }

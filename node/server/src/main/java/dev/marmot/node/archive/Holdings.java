@@ -1,6 +1,7 @@
 package dev.marmot.node.archive;
 
 import dev.marmot.node.archive.StoredFile.Sort;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -68,6 +69,15 @@ public record Holdings(Map<StoredFile, Long> sizes) {
   /** The last position to which a snapshot can be brought. */
   public long reach(StoredFile snapshot) {
     return chain(snapshot).stream().mapToLong(StoredFile::number).max().orElse(snapshot.position());
+  }
+
+  /** The last time to which a snapshot can be brought. */
+  public Instant reachTime(StoredFile snapshot) {
+    return chain(snapshot).stream()
+        .map(StoredFile::time)
+        .reduce((older, newer) -> newer)
+        .filter(snapshot.time()::isBefore)
+        .orElse(snapshot.time());
   }
 
   /** The last position whose changes are stored; -1 when there is none. */

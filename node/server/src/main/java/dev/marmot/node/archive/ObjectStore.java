@@ -27,6 +27,12 @@ public interface ObjectStore {
 
   void delete(List<String> names) throws IOException;
 
+  /** For a store without Marmot's files: throws unless it is certainly there, and empty. */
+  default void checkUnused() throws IOException {
+    throw new IOException(
+        "it does not exist, or nothing was stored in it yet; check the bucket and the path");
+  }
+
   /**
    * The store at a URL or in a directory; nobody is asked yet.
    *

@@ -159,7 +159,9 @@ public final class Retrieval {
                     later ->
                         later.history().equals(snapshot.history()) && later.position() > position)
                 .isPresent();
-    if (!arrived && (more || point.position().isPresent())) {
+    boolean covered =
+        point.time().filter(at -> !at.isAfter(holdings.reachTime(snapshot))).isPresent();
+    if (!arrived && !covered && (more || point.position().isPresent())) {
       throw new IOException(
           "the changes right after position %d (%s) are not in it; --at-position %d goes as far as it can"
               .formatted(position, time, position));

@@ -19,6 +19,7 @@ final class MemberOptions {
   private final Optional<Address> join;
   private final Optional<Search> search;
   private final Optional<NodeId> seedFrom;
+  private final Optional<NodeId> mergeInto;
   private final List<Member> members;
   private final Address bind;
 
@@ -51,7 +52,14 @@ final class MemberOptions {
                     givenBind,
                     joining ? BootstrapMembers.Role.NEWCOMER : BootstrapMembers.Role.FOUNDER);
     checkJoin(self);
-    seedFrom = seedFrom(joining);
+    seedFrom = founder("seed-from", joining);
+    mergeInto = founder("merge-into", joining);
+    if (seedFrom.isPresent() && mergeInto.isPresent()) {
+      values.fault(
+          "merge-into",
+          "must not be given with seed-from: files are either merged or replaced",
+          values.given("merge-into").orElse(""));
+    }
     bind = givenBind.orElseGet(() -> defaultBind(self, members, joining));
   }
 
@@ -65,7 +73,8 @@ final class MemberOptions {
 
   RaftConfig config(Path directory, int shards) {
     return new RaftConfig(
-        members, bind, directory, shards, follow, join, adopt, seedFrom, replace, search);
+        members, bind, directory, shards, follow, join, adopt, seedFrom, mergeInto, replace,
+        search);
   }
 
   /** A cluster is begun, joined, or waited for. */
@@ -108,21 +117,20 @@ final class MemberOptions {
     return replace;
   }
 
-  private Optional<NodeId> seedFrom(boolean joining) {
+  private Optional<NodeId> founder(String option, boolean joining) {
     Optional<NodeId> seed =
         values
-            .read("seed-from", text -> ConfigValues.number(text, 1, Integer.MAX_VALUE))
+            .read(option, text -> ConfigValues.number(text, 1, Integer.MAX_VALUE))
             .map(NodeId::new);
     if (seed.isPresent() && joining) {
       values.fault(
-          "seed-from",
+          option,
           "is for a new cluster, not for join: a node that joins takes its content",
-          values.given("seed-from").orElse(""));
+          values.given(option).orElse(""));
     } else if (seed.isPresent()
         && seed.get().value() > search.map(Search::founders).orElse(0)
         && members.stream().noneMatch(m -> m.id().equals(seed.get()))) {
-      values.fault(
-          "seed-from", "must be a node in bootstrap", values.given("seed-from").orElse(""));
+      values.fault(option, "must be a node in bootstrap", values.given(option).orElse(""));
     }
     return seed;
   }

@@ -20,7 +20,15 @@ public record MembershipConfig(
 
   /** Options that need a database or an application. */
   private static final List<String> FOR_SERVERS =
-      List.of("db-path", "adopt", "seed-from", "restore-from", "exec", "proxy", "save-snapshot");
+      List.of(
+          "db-path",
+          "adopt",
+          "seed-from",
+          "merge-into",
+          "restore-from",
+          "exec",
+          "proxy",
+          "save-snapshot");
 
   static void describe(List<NodeOptions.Option> spec) {
     NodeOptions.flag(spec, "witness", "Vote without a database. Requires --raft-path.");

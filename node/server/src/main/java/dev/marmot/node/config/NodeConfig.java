@@ -64,6 +64,7 @@ public record NodeConfig(
             join,
             raft.adopt(),
             raft.seedFrom(),
+            raft.mergeInto(),
             raft.replace(),
             raft.search());
     return new NodeConfig(
@@ -123,6 +124,7 @@ public record NodeConfig(
    * @param join raft address of a member of the running cluster that this node is to join
    * @param adopt the file's rows give way to those of the cluster; a copy of the file is kept
    * @param seedFrom node whose content all take at the first start of a cluster, where files differ
+   * @param mergeInto node that merges all files into its own at that start, where they differ
    * @param replace with join: even if a member with this number seems to be alive
    * @param search where the others are looked for; until they are found, members has this node at
    *     most
@@ -136,6 +138,7 @@ public record NodeConfig(
       Optional<Address> join,
       boolean adopt,
       Optional<NodeId> seedFrom,
+      Optional<NodeId> mergeInto,
       boolean replace,
       Optional<Search> search) {
     public RaftConfig {

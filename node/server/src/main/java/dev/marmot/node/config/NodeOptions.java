@@ -136,6 +136,11 @@ public final class NodeOptions {
         "NODE",
         "If the databases differ at the first start, use this node's content. A copy of"
             + " the file is kept. Ignored once the cluster replicates.");
+    value(
+        spec,
+        "merge-into",
+        "NODE",
+        "Instead of --seed-from, merge all databases. Where rows differ, this node's stay and the others go to the conflict log.");
   }
 
   private static void addresses(List<Option> spec) {

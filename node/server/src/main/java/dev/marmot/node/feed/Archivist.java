@@ -9,6 +9,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.feed.event.FeedStart;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.SaveSnapshotReply;
+import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.Failures;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +44,7 @@ final class Archivist {
   }
 
   /** Stores a snapshot now, on the saver's thread. */
-  CompletionStage<SaveSnapshotReply> save() {
+  CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
     String history = parts.book().history();
     if (history.isEmpty()) {
       throw new ControlException(
@@ -51,6 +52,7 @@ final class Archivist {
           "cannot store a snapshot yet: the leader of the order log has not answered; try again");
     }
     return saver.save(
+        request,
         (snapshot, task) -> {
           long size = Files.size(snapshot.path());
           StoredFile saved =
@@ -128,7 +130,7 @@ final class Archivist {
 
     void step(Duty duty) {
       if (saving == null && Instant.now().isAfter(due)) {
-        saving = save().toCompletableFuture();
+        saving = save(SaveSnapshotRequest.getDefaultInstance()).toCompletableFuture();
       } else if (saving != null && saving.isDone()) {
         finish(saving, duty);
         saving = null;

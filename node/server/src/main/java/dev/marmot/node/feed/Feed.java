@@ -102,7 +102,7 @@ public final class Feed implements AutoCloseable {
                 new ControlException(
                     Kind.INVALID,
                     "cannot save a snapshot: this node has no snapshot-store; name a file"))
-        .save();
+        .save(request);
   }
 
   /** A snapshot of the mirror, if there is one at this position or later. */

@@ -9,6 +9,10 @@ import java.util.Optional;
  * than to vote with amnesia or to replicate from the wrong place.
  */
 public final class StartCheck {
+  /** All options that a member needs to come back without its raft logs. */
+  public static final String REJOIN =
+      "start with --join and the raft address of another member, --replace, and this node's address in --advertise, in place of --bootstrap";
+
   private StartCheck() {}
 
   /**
@@ -60,7 +64,8 @@ public final class StartCheck {
               + "directory %s does not match: %s; start it with its original options, or, if the"
                   .formatted(directory, other.get())
               + " address of a node has changed, move that node's directory aside (not its SQLite"
-              + " file) and start it with --join in place of --bootstrap");
+              + " file) and "
+              + REJOIN);
     }
     String node = Integer.toString(wanted.getNodeId());
     if (file.node().isPresent() && !file.node().get().equals(node)) {
@@ -89,10 +94,11 @@ public final class StartCheck {
               + "%s %s, but directory %s is new: the raft logs are lost, and a"
                   .formatted(file.path(), stands, directory)
               + " node must not vote without them; give the previous directory as raft-path; or,"
-              + " if other members still run, start with --join and the raft address of one; or,"
+              + " if other members still run, "
+              + REJOIN
+              + "; or,"
               + " if the raft logs of all nodes are lost, run `marmot cleanup` on the file of"
-              + " each and start all as before, where files differ with --seed-from and the node"
-              + " whose content to keep");
+              + " each and start all as before, where files differ with --merge-into or --seed-from");
     }
     if (stored.isPresent() && stored.get().getFile() != file.file()) {
       return Optional.of(

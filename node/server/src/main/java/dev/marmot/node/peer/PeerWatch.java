@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,7 @@ public final class PeerWatch implements AutoCloseable {
   private final Map<NodeId, Heard> said = new ConcurrentHashMap<>();
   private final Map<NodeId, String> strangers = new ConcurrentHashMap<>();
   private final PeerRounds rounds;
+  private volatile Optional<Events> listener = Optional.empty();
 
   // Confined to the thread of the rounds.
   private long ordered;
@@ -89,7 +91,28 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Begins to ask, and to tell what is learnt. */
   public void start(Events events) {
+    listener = Optional.of(events);
     rounds.start(raft::members, others -> round(others, events));
+  }
+
+  /** Completes when the members that are up have reported again. */
+  public CompletableFuture<Void> refresh() {
+    return CompletableFuture.allOf(
+        raft.members().stream()
+            .filter(member -> peer(member.id()).filter(Peer::reachable).isPresent())
+            .flatMap(member -> listener.map(events -> ask(member, events)).stream())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Whether a member has last reported that it is drained, and is still up. */
+  public boolean isDrained(NodeId node) {
+    return node.equals(self)
+        ? raft.isDrained()
+        : peer(node)
+            .filter(Peer::reachable)
+            .flatMap(Peer::summary)
+            .filter(NodeSummary::getDrained)
+            .isPresent();
   }
 
   private void round(List<Member> others, Events events) {
@@ -99,25 +122,25 @@ public final class PeerWatch implements AutoCloseable {
     boolean all = still <= STILL_ROUNDS || still % STILL_ROUNDS == 0;
     for (Member member : others) {
       if (all || !peers.getOrDefault(member.id(), Peer.UNKNOWN).isWell()) {
-        ask(member, events);
+        var unused = ask(member, events);
       }
     }
     advanceFormat();
   }
 
-  private void ask(Member member, Events events) {
+  private CompletableFuture<?> ask(Member member, Events events) {
     long sent = System.currentTimeMillis();
-    var unused =
-        PeerCalls.hello(raft, member.id(), identity, format.report(), TIMEOUT)
-            .whenComplete(
-                (reply, failure) -> {
-                  if (reply == null) {
-                    silent(member, reason(failure));
-                  } else {
-                    long middle = (sent + System.currentTimeMillis()) / 2;
-                    heard(member, reply, reply.getNowMillis() - middle, events);
-                  }
-                });
+    return PeerCalls.hello(raft, member.id(), identity, format.report(), TIMEOUT)
+        .whenComplete(
+            (reply, failure) -> {
+              if (reply == null) {
+                silent(member, reason(failure));
+              } else {
+                long middle = (sent + System.currentTimeMillis()) / 2;
+                heard(member, reply, reply.getNowMillis() - middle, events);
+              }
+            })
+        .exceptionally(noted -> HelloReply.getDefaultInstance());
   }
 
   private void advanceFormat() {
@@ -335,7 +358,9 @@ public final class PeerWatch implements AutoCloseable {
     boolean isWell() {
       return reachable
           && summary
-              .filter(it -> it.getProblem().isEmpty() && it.getPendingChanges() == 0)
+              .filter(
+                  it ->
+                      it.getProblem().isEmpty() && !it.getDrained() && it.getPendingChanges() == 0)
               .isPresent();
     }
 

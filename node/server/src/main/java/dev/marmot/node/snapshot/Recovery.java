@@ -131,7 +131,10 @@ public final class Recovery implements AutoCloseable {
     }
     List<NodeId> donors = donors(needed.getAsLong());
     if (donors.isEmpty()) {
-      problem = "no node that has reached that position answers";
+      problem =
+          raft.servers().size() > 1 || replicator.fencing().filter(Fencing::isDue).isPresent()
+              ? "no node that has reached that position answers"
+              : "no other member has a database; to go on with this file, stop the node, run `marmot cleanup`, move the raft directory aside, and start without --adopt";
       return;
     }
     boolean allHoldBack = allReachable();

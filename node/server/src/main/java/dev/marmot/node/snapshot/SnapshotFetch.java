@@ -99,6 +99,11 @@ public final class SnapshotFetch {
    */
   public SqliteSnapshot fetch(long position, Duration limit)
       throws IOException, InterruptedException {
+    return SqliteSnapshot.openUnchanged(download(position, limit));
+  }
+
+  /** The same for whatever file the donor offers. */
+  Path download(long position, Duration limit) throws IOException, InterruptedException {
     SnapshotManifest manifest = manifest(position, limit);
     if (manifest.getFormat() != 1 || manifest.getBlockSize() != Blocks.SIZE) {
       throw new IOException(
@@ -131,7 +136,7 @@ public final class SnapshotFetch {
         .addKeyValue("blocks", manifest.getBlockChecksumsCount())
         .addKeyValue("sent", sent)
         .log("snapshot fetched");
-    return SqliteSnapshot.openUnchanged(coming);
+    return coming;
   }
 
   /** Asks for what is not there; returns how many blocks came. */

@@ -2,8 +2,10 @@ package dev.marmot.node.snapshot;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.control.Limits;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.NotStartedException;
+import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ControlGrpc;
@@ -18,9 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +36,12 @@ public final class SnapshotSaver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SnapshotSaver.class);
   private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
   private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration STANDSTILL = Duration.ofSeconds(30);
 
-  private final Supplier<Donation> donate;
+  /** The step in which a backup needs a quorum. */
+  public static final String WAITING = "waiting for this node's pending writes to replicate";
+
+  private final Replicator replicator;
   private final String version;
   private final Clock clock;
   private final LongWork work;
@@ -44,13 +50,12 @@ public final class SnapshotSaver implements AutoCloseable {
   /**
    * @param name of the node, for its threads
    * @param version of Marmot, which the file keeps
-   * @param donate begins a snapshot of this node
    */
   public SnapshotSaver(
-      String name, String version, Supplier<Donation> donate, Clock clock, LongWork work) {
+      String name, String version, Replicator replicator, Clock clock, LongWork work) {
     this.work = work;
     this.version = version;
-    this.donate = donate;
+    this.replicator = replicator;
     this.clock = clock;
     this.job = new SingleJob(name + "-backup", "save a snapshot", "one is being saved");
   }
@@ -67,6 +72,7 @@ public final class SnapshotSaver implements AutoCloseable {
   public CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
     Path target = target(request);
     return save(
+        request,
         (snapshot, task) -> {
           task.step("writing the file with its checksums");
           SnapshotInfo info =
@@ -81,11 +87,16 @@ public final class SnapshotSaver implements AutoCloseable {
   }
 
   /** Saves one somewhere; completes when it is durable. */
-  public CompletionStage<SaveSnapshotReply> save(Destination destination) {
+  public CompletionStage<SaveSnapshotReply> save(
+      SaveSnapshotRequest request, Destination destination) {
+    Optional<Duration> timeout =
+        request.getTimeoutMillis() == 0
+            ? Optional.empty()
+            : Optional.of(Limits.timeout(request.getTimeoutMillis()));
     return job.run(
         () -> {
           try (LongWork.Task task = work.begin(ControlGrpc.getSaveSnapshotMethod())) {
-            return run(destination, task);
+            return run(destination, timeout, task);
           } catch (SnapshotFileException | IOException e) {
             throw new ControlException(Kind.FAILED, String.valueOf(e.getMessage()), e);
           } catch (InterruptedException e) {
@@ -96,10 +107,11 @@ public final class SnapshotSaver implements AutoCloseable {
         });
   }
 
-  private SaveSnapshotReply run(Destination destination, LongWork.Task task)
+  private SaveSnapshotReply run(
+      Destination destination, Optional<Duration> timeout, LongWork.Task task)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
-    SqliteSnapshot snapshot = snapshot(task);
+    SqliteSnapshot snapshot = snapshot(timeout, task);
     try {
       SaveSnapshotReply saved =
           destination
@@ -141,18 +153,26 @@ public final class SnapshotSaver implements AutoCloseable {
     return target.normalize();
   }
 
-  private SqliteSnapshot snapshot(LongWork.Task task) throws InterruptedException {
+  private SqliteSnapshot snapshot(Optional<Duration> timeout, LongWork.Task task)
+      throws InterruptedException {
     task.step("copying the database");
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    try (Donation donation = donate.get()) {
+    try (Donation donation = replicator.donate(Donation.Purpose.BACKUP)) {
+      long began = System.nanoTime();
+      long moved = began;
+      long position = replicator.newestPosition();
       while (!donation.step()) {
-        task.step("waiting for this node's pending writes to replicate");
-        if (System.nanoTime() > deadline) {
+        task.step(WAITING);
+        long now = System.nanoTime();
+        long newest = replicator.newestPosition();
+        moved = newest == position ? moved : now;
+        position = newest;
+        if (now - began > timeout.orElse(PATIENCE).toNanos()
+            || (timeout.isEmpty() && now - moved > STANDSTILL.toNanos())) {
           throw new ControlException(
               Kind.TIMEOUT,
-              "cannot save a snapshot: this node's pending writes were not replicated within "
-                  + PATIENCE.toMinutes()
-                  + " minutes; see `marmot status`, try again");
+              ("cannot save a snapshot: this node's pending writes were not replicated within %.1f s, which needs a majority of the nodes; see `marmot status`."
+                      + " To copy the file as it is, pending writes included, use the .backup command of sqlite3")
+                  .formatted((now - began) / 1e9));
         }
         TimeUnit.NANOSECONDS.sleep(LOOK_AGAIN.toNanos());
       }

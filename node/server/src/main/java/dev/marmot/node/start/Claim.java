@@ -64,9 +64,7 @@ public final class Claim implements AutoCloseable {
     Path path = config.raft().directory();
     boolean there = Files.exists(database);
     if (!there && config.raft().join().isEmpty() && !NodeDirectory.hasIdentity(path)) {
-      throw new IOException(
-          "cannot open %s: there is no such file; let the application create it, or check the path"
-              .formatted(database));
+      throw new IOException(noFile(config));
     }
     Ownership.check(database);
     Address bind = config.raft().bind();
@@ -83,6 +81,23 @@ public final class Claim implements AutoCloseable {
       lock.undo();
       throw e;
     }
+  }
+
+  /** With neither file nor directory, a lost disk looks like a first start. */
+  private static String noFile(NodeConfig config) {
+    String join =
+        config.raft().members().stream()
+            .filter(member -> !member.id().equals(config.self()))
+            .findFirst()
+            .map(
+                other ->
+                    "--join %s --replace --advertise %s in place of --bootstrap"
+                        .formatted(other.address(), config.member().address()))
+            .orElse(
+                "--join and the raft address of another member, --replace, and its own address in --advertise");
+    return ("cannot open %s: there is no such file; if this node has lost its disk, keep the application stopped and start with %s, which downloads the database;"
+            + " if all nodes have, see `marmot snapshot restore`; for a new cluster, let the application create it, or check the path")
+        .formatted(config.database(), join);
   }
 
   /** The directories that will be made, the innermost first. */

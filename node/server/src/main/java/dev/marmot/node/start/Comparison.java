@@ -1,6 +1,7 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.identity.StartCheck;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
 import java.util.ArrayList;
@@ -31,6 +32,21 @@ final class Comparison {
   /** Not now: the operator has to decide something. */
   record Differing(String why) implements Outcome {}
 
+  /** Another node is about to merge the files, and has not asked for them yet. */
+  record AwaitingMerge(int node) implements Outcome {}
+
+  /** Another node merges the files: this one offers its own, and decides nothing by itself. */
+  record Offering(int node, long attempt) implements Outcome {}
+
+  /**
+   * This node merges the files, once all other nodes have prepared for that.
+   *
+   * @param equalTables by the nodes whose files it merges
+   * @param content what it says afterwards
+   */
+  record Merging(SortedMap<Integer, Set<String>> equalTables, FirstContent content)
+      implements Outcome {}
+
   /** Never: this node is not the one that was compared. */
   record Replaced(String why) implements Outcome {}
 
@@ -57,6 +73,11 @@ final class Comparison {
                   .setIdentity(own.getIdentity())
                   .clearSeed()
                   .clearBegan()
+                  .clearMergeInto()
+                  .clearMerging()
+                  .clearPrepared()
+                  .clearMergeFailure()
+                  .clearRevision()
                   .clearSupportedFormat()
                   .clearWitnesses()
                   .addAllWitnesses(witnesses)
@@ -86,13 +107,18 @@ final class Comparison {
     if (compared.stream().anyMatch(file -> file != own.getIdentity().getFile())) {
       return own.getIdentity().getWitness()
           ? new Replaced(
-              "cannot start node %d: the cluster knows it with another directory, and it must not vote without its raft logs; put the directory back, or start with --join and the raft address of another member"
-                  .formatted(self))
+              "cannot start node %d: the cluster knows it with another directory, and it must not vote without its raft logs; put the directory back, or move it aside and %s"
+                  .formatted(self, StartCheck.REJOIN))
           : replaced(self, "the cluster knows it with another file");
     }
     for (Map.Entry<Integer, FirstContent> other : others.entrySet()) {
       if (other.getValue().getAgreed()) {
         return join(self, own, other.getKey(), other.getValue());
+      }
+    }
+    for (Map.Entry<Integer, FirstContent> other : others.entrySet()) {
+      if (other.getValue().getMerging() != 0) {
+        return new Offering(other.getKey(), other.getValue().getMerging());
       }
     }
     Set<Integer> missing = new TreeSet<>(members);
@@ -122,8 +148,12 @@ final class Comparison {
         bringing.put(node, content);
       }
     }
+    Optional<String> witnessProblem = witnessProblem(self, members, witnesses, known);
+    if (witnessProblem.isEmpty() && wantsMerge(bringing, known)) {
+      return merge(self, bringing, known, Agreed.of(own, own, false, files, witnesses).content());
+    }
     Optional<String> problem =
-        witnessProblem(self, members, witnesses, known)
+        witnessProblem
             .or(() -> seedProblem(bringing.keySet(), known))
             .or(() -> differences(bringing, known));
     if (problem.isPresent()) {
@@ -135,6 +165,30 @@ final class Comparison {
             : known.getOrDefault(own.getSeed(), own);
     boolean take = own.getSeed() != 0 && differ(self, own, own.getSeed(), seed);
     return Agreed.of(own, seed, take, files, witnesses);
+  }
+
+  private static boolean wantsMerge(
+      SortedMap<Integer, FirstContent> bringing, Map<Integer, FirstContent> known) {
+    return !MergeChoice.targets(known).isEmpty()
+        && (difference(bringing).isPresent()
+            || known.values().stream().anyMatch(content -> content.getSeed() != 0));
+  }
+
+  private static Outcome merge(
+      int self,
+      SortedMap<Integer, FirstContent> bringing,
+      Map<Integer, FirstContent> known,
+      FirstContent agreed) {
+    Optional<String> problem = MergeChoice.problem(self, bringing, known);
+    int target = MergeChoice.targets(known).first();
+    if (problem.isPresent()) {
+      return new Differing(problem.get());
+    }
+    return target == self
+        ? new Merging(
+            MergeChoice.equalTables(self, agreed, bringing),
+            agreed.toBuilder().setMergedInto(self).build())
+        : new AwaitingMerge(target);
   }
 
   private static Optional<String> witnessProblem(
@@ -166,11 +220,15 @@ final class Comparison {
     return new Replaced(
         "cannot start node %d: %s, so its file and its directory were lost or replaced;"
                 .formatted(self, why)
-            + " put both back, or start with --join and the raft address of another member");
+            + " put both back, or "
+            + StartCheck.REJOIN);
   }
 
   /** The others replicate already: they had agreed with this node's file. */
   private static Outcome join(int self, FirstContent own, int node, FirstContent theirs) {
+    if (theirs.getMergedInto() != 0) {
+      return Agreed.of(own, theirs, true, theirs.getFilesMap(), theirs.getWitnessesList());
+    }
     boolean differs = !own.getIdentity().getWitness() && differ(self, own, node, theirs);
     if (differs && own.getSeed() == 0) {
       return new Differing(
@@ -210,22 +268,32 @@ final class Comparison {
             + " with its own id or without the option");
   }
 
-  private static Optional<String> differences(
-      SortedMap<Integer, FirstContent> bringing, Map<Integer, FirstContent> known) {
+  private static Optional<String> difference(SortedMap<Integer, FirstContent> bringing) {
+    String tables = ContentDifferences.between(bringing);
     if (bringing.values().stream().map(FirstContent::getSchema).distinct().count() > 1) {
       return Optional.of(
-          "the files of the nodes declare different tables, indexes, views or triggers, or differ"
-              + " in user_version or application_id; bring them to one schema, or start %s with"
-                  .formatted(ContentDifferences.nodes(List.copyOf(bringing.keySet())))
-              + " --seed-from and the id of the node whose content to keep (a copy of each other"
-              + " file is kept)");
+          (tables.isEmpty()
+                  ? "the files of the nodes"
+                  : "the files of the nodes differ: " + tables + "; they also")
+              + " declare different tables, indexes, views or triggers, or differ in user_version or application_id (all get the schema of the node that you choose)");
     }
-    String tables = ContentDifferences.between(bringing);
-    if (!tables.isEmpty()) {
+    return tables.isEmpty()
+        ? Optional.empty()
+        : Optional.of("the files of the nodes differ: " + tables);
+  }
+
+  private static Optional<String> differences(
+      SortedMap<Integer, FirstContent> bringing, Map<Integer, FirstContent> known) {
+    Optional<String> difference = difference(bringing);
+    if (difference.isPresent()) {
+      boolean seeded = known.values().stream().anyMatch(content -> content.getSeed() != 0);
       return Optional.of(
-          "the files of the nodes differ: %s; start %s with --seed-from and the id of the node"
-                  .formatted(tables, ContentDifferences.nodes(List.copyOf(bringing.keySet())))
-              + " whose content to keep (a copy of each other file is kept)");
+          difference.get()
+              + "; "
+              + MergeChoice.advice(bringing)
+              + (seeded
+                  ? "; to merge, also restart the nodes that have --seed-from without it"
+                  : ""));
     }
     for (Map.Entry<Integer, FirstContent> entry : new TreeMap<>(known).entrySet()) {
       int seed = entry.getValue().getSeed();

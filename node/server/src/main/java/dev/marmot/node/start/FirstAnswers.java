@@ -2,7 +2,9 @@ package dev.marmot.node.start;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.proto.v1.FirstContent;
+import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -18,8 +20,16 @@ final class FirstAnswers {
   @GuardedBy("this")
   private final Map<Integer, Long> files = new HashMap<>();
 
+  @GuardedBy("this")
+  private final Map<Integer, Long> heardNanos = new HashMap<>();
+
   synchronized void hear(FirstContent theirs) {
     int node = theirs.getIdentity().getNodeId();
+    FirstContent newest = said.get(node);
+    if (newest != null && isOvertaken(theirs, newest)) {
+      return;
+    }
+    heardNanos.put(node, System.nanoTime());
     Long before = files.put(node, theirs.getIdentity().getFile());
     if (before == null || before != theirs.getIdentity().getFile()) {
       said.clear();
@@ -32,5 +42,20 @@ final class FirstAnswers {
     Map<Integer, FirstContent> all = new HashMap<>(said);
     all.put(own.getIdentity().getNodeId(), own);
     return all;
+  }
+
+  private static boolean isOvertaken(FirstContent theirs, FirstContent newest) {
+    return theirs.getIdentity().equals(newest.getIdentity())
+        && theirs.getRevision() < newest.getRevision();
+  }
+
+  /** The nodes that have spoken, but not within this time. */
+  synchronized List<Integer> silentFor(Duration time) {
+    long now = System.nanoTime();
+    return heardNanos.entrySet().stream()
+        .filter(one -> now - one.getValue() > time.toNanos())
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
   }
 }

@@ -4,6 +4,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.merge.MergeCounts;
+import dev.marmot.sqlite.merge.MergeSource;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.Base64;
 import java.util.List;
@@ -51,9 +53,19 @@ public final class FirstContents {
 
   /** Durably. */
   public static void write(SqliteReplicaStore store, FirstContent content) {
-    FirstContent kept = content.toBuilder().clearIdentity().clearSeed().build();
-    store.meta(NOTE, Base64.getEncoder().encodeToString(kept.toByteArray()));
+    store.meta(NOTE, text(content));
     store.sync();
+  }
+
+  /** Merges other files into this one, in one transaction with the agreement. */
+  static List<MergeCounts> merge(
+      SqliteReplicaStore store, List<MergeSource> sources, FirstContent agreed) {
+    return store.merging().merge(agreed.getIdentity().getNodeId(), sources, NOTE, text(agreed));
+  }
+
+  private static String text(FirstContent content) {
+    FirstContent kept = content.toBuilder().clearIdentity().clearSeed().build();
+    return Base64.getEncoder().encodeToString(kept.toByteArray());
   }
 
   /** Reads what was there before changes began to be logged, and keeps that. */

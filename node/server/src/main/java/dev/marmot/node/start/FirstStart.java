@@ -17,8 +17,11 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -41,6 +44,11 @@ public final class FirstStart implements AutoCloseable {
   private static final Duration CALL = Duration.ofSeconds(2);
   private static final long PAUSE_MILLIS = 100;
 
+  /** Applications are not kept from writing for a node that has been silent for so long. */
+  private static final Duration SILENCE = Duration.ofSeconds(10);
+
+  private static final int MOST_FAILED_FETCHES = 5;
+
   private final int self;
   private final FirstAnswers answers = new FirstAnswers();
   private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
@@ -49,6 +57,29 @@ public final class FirstStart implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile FirstContent own;
   private volatile String waitsFor = "";
+
+  // Confined to the thread.
+  private Merger merger = new Merger() {};
+  private int failedFetches;
+
+  /** What a node does when the files are merged; a witness does nothing. */
+  interface Merger {
+    /** Stops the application's writes, and offers a copy of the file. */
+    default void offer() throws IOException {}
+
+    /** Undoes that, if it was done. */
+    default void withdraw() throws IOException {}
+
+    /**
+     * Fetches the copies, and merges them in one transaction with the agreement.
+     *
+     * @throws IOException when a copy cannot be fetched
+     */
+    default void merge(RaftNode raft, Comparison.Merging plan)
+        throws IOException, InterruptedException {
+      throw new IllegalStateException("cannot merge: this node has no database");
+    }
+  }
 
   /** What happens once all agree; before it returns, nobody is told. */
   @FunctionalInterface
@@ -72,6 +103,12 @@ public final class FirstStart implements AutoCloseable {
     this.own = own;
     this.position = position;
     this.failed = failed;
+  }
+
+  /** Gives a node with a database its part in a merge. Call before the start. */
+  public FirstStart with(FirstRows rows) {
+    merger = rows;
+    return this;
   }
 
   /** What this node answers to the others. */
@@ -158,25 +195,113 @@ public final class FirstStart implements AutoCloseable {
   }
 
   /** Whether it is over. */
-  private boolean look(RaftNode raft, Begin begin) throws IOException {
+  private boolean look(RaftNode raft, Begin begin) throws IOException, InterruptedException {
     Set<Integer> members =
         raft.members().stream().map(member -> member.id().value()).collect(Collectors.toSet());
     Outcome outcome = Comparison.decide(self, members, answers.with(own));
+    if (outcome instanceof Comparison.Merging plan) {
+      if (!merge(raft, plan)) {
+        return false;
+      }
+      outcome = new Agreed(false, plan.content());
+    } else if (own.getMerging() != 0) {
+      say(own.toBuilder().clearMerging());
+    }
     if (outcome instanceof Waiting waiting) {
       show("waiting for the first comparison: " + ContentDifferences.nodes(waiting.nodes()), false);
     } else if (outcome instanceof Differing differing) {
+      withdraw();
       show(differing.why(), true);
+    } else if (outcome instanceof Comparison.AwaitingMerge awaited) {
+      withdraw();
+      show(
+          "waiting for node %d to begin the merge; all nodes must be up".formatted(awaited.node()),
+          false);
+    } else if (outcome instanceof Comparison.Offering offering) {
+      offer(offering);
     } else if (outcome instanceof Replaced replaced) {
       failed.accept(new IllegalStateException(replaced.why()));
       return true;
     } else if (outcome instanceof Agreed agreed) {
       begin.begin(agreed.content(), agreed.take());
-      own = agreed.content();
+      say(agreed.content().toBuilder());
       waitsFor = "";
       log.atInfo().addKeyValue("taken", agreed.take()).log("first comparison: all nodes agree");
       return true;
     }
     return false;
+  }
+
+  private void say(FirstContent.Builder next) {
+    own = next.setRevision(own.getRevision() + 1).build();
+  }
+
+  private void offer(Comparison.Offering offering) throws IOException {
+    show("waiting for node %d to merge the files".formatted(offering.node()), false);
+    if (own.getPrepared() != offering.attempt()) {
+      merger.offer();
+      say(own.toBuilder().setPrepared(offering.attempt()));
+    }
+  }
+
+  private void withdraw() throws IOException {
+    if (own.getPrepared() != 0) {
+      say(own.toBuilder().clearPrepared());
+    }
+    merger.withdraw();
+  }
+
+  /**
+   * Takes the next step of a merge into this node's file. A node that has prepared agrees on
+   * nothing until this one has agreed or given up, so nobody begins with the rows from before the
+   * merge.
+   *
+   * @return whether the files are merged
+   */
+  private boolean merge(RaftNode raft, Comparison.Merging plan)
+      throws IOException, InterruptedException {
+    withdraw();
+    List<Integer> silent = answers.silentFor(SILENCE);
+    if (!silent.isEmpty()) {
+      say(own.toBuilder().clearMerging());
+      show("cannot merge the files yet: start " + ContentDifferences.nodes(silent), true);
+      return false;
+    }
+    if (own.getMerging() == 0) {
+      say(own.toBuilder().setMerging(new SecureRandom().nextLong() | 1));
+    }
+    show("merging the files of all nodes into this one", false);
+    long attempt = own.getMerging();
+    Map<Integer, FirstContent> known = answers.with(own);
+    known.remove(self);
+    if (!known
+            .keySet()
+            .containsAll(
+                plan.content().getFilesMap().keySet().stream()
+                    .filter(node -> node != self)
+                    .toList())
+        || known.values().stream()
+            .anyMatch(other -> !other.getTaken() && other.getPrepared() != attempt)) {
+      return false;
+    }
+    try {
+      merger.merge(raft, plan);
+      return true;
+    } catch (IOException e) {
+      log.atWarn().addKeyValue("reason", e.getMessage()).log("no copy to merge");
+      failedFetches++;
+      if (failedFetches >= MOST_FAILED_FETCHES) {
+        giveUp("cannot fetch the files to merge: " + e.getMessage());
+      }
+      Thread.sleep(CALL.toMillis());
+    } catch (SqliteReplicationException e) {
+      giveUp(String.valueOf(e.getMessage()));
+    }
+    return false;
+  }
+
+  private void giveUp(String why) {
+    say(own.toBuilder().clearMerging().setMergeFailure(why));
   }
 
   /** What a node tells the others. Pure function. */

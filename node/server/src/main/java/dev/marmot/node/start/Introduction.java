@@ -170,8 +170,14 @@ public final class Introduction {
       List<Address> known, Path directory, Placeholder target, Consumer<String> progress)
       throws IOException {
     List<Address> members = known.stream().filter(member -> !isWitness(member)).toList();
-    IOException last = new IOException("no other node is known");
-    boolean allHoldBack = !members.isEmpty();
+    if (members.isEmpty()) {
+      throw new IOException(
+          ("cannot download the database %s: no other node with a database is known; put the file back; or, if the cluster has such a node, start with --join and its raft address;"
+                  + " or move the raft directory aside and begin again from a backup (`marmot snapshot restore`)")
+              .formatted(target.database()));
+    }
+    IOException last = new IOException("not asked");
+    boolean allHoldBack = true;
     for (Address member : members) {
       try {
         bring(member, false, directory, target, progress);

@@ -202,9 +202,12 @@ public final class Startup {
     }
     FirstContent content = noted.orElseGet(() -> FirstContents.begin(reading, store));
     int seed = config.raft().seedFrom().map(NodeId::value).orElse(config.self().value());
-    return content.getAgreed() || seed == config.self().value()
+    return content.getAgreed()
         ? content
-        : content.toBuilder().setSeed(seed).build();
+        : content.toBuilder()
+            .setSeed(seed == config.self().value() ? 0 : seed)
+            .setMergeInto(config.raft().mergeInto().map(NodeId::value).orElse(0))
+            .build();
   }
 
   private static Optional<StartNumber> lastStart(SqliteReplicaStore store) throws IOException {

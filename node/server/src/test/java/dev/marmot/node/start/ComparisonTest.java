@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class ComparisonTest {
@@ -113,6 +114,7 @@ class ComparisonTest {
           .contains("t (nodes 1, 3: 2 rows; node 2: 2 other rows)")
           .contains("u (nodes 1, 2: 1 row; node 3: 0 rows)")
           .doesNotContain("equal (")
+          .contains("with --merge-into 1 to merge")
           .contains("start nodes 1, 2, 3 with --seed-from");
     }
   }
@@ -257,5 +259,67 @@ class ComparisonTest {
       contents.put(node, content.build());
     }
     assertThat(ContentDifferences.between(new TreeMap<>(contents))).endsWith(" and 10 more");
+  }
+
+  private void change(int node, UnaryOperator<FirstContent.Builder> change) {
+    known.put(node, change.apply(known.getOrDefault(node, content(node)).toBuilder()).build());
+  }
+
+  private void differingFiles_andNodeThreeSaysMergeIntoTwo() {
+    for (int node : THREE) {
+      says(node, table("equal", 1, "x"), table("t", node == 3 ? 2 : 1, node == 3 ? "b" : "a"));
+      change(node, content -> content.setSupportedFormat(3));
+    }
+    change(3, content -> content.setMergeInto(2));
+  }
+
+  @Test
+  void mergeInto_onOneNode_hasTheTargetMerge_andAllOthersTakeItsRows() {
+    differingFiles_andNodeThreeSaysMergeIntoTwo();
+    assertThat(decide(1)).isEqualTo(new Comparison.AwaitingMerge(2));
+    Comparison.Merging plan = (Comparison.Merging) decide(2);
+    assertThat(plan.equalTables()).isEqualTo(Map.of(1, Set.of("equal", "t"), 3, Set.of("equal")));
+
+    change(2, content -> content.setMerging(7));
+    change(3, content -> content.clearMergeInto().setSeed(2));
+    assertThat(decide(1))
+        .as("nobody agrees while node 2 may commit")
+        .isEqualTo(new Comparison.Offering(2, 7));
+
+    known.put(2, plan.content());
+    assertBegins(1, true);
+    assertBegins(3, true);
+  }
+
+  @Test
+  void mergeInto_thatCannotWork_saysWhy() {
+    differingFiles_andNodeThreeSaysMergeIntoTwo();
+    change(2, content -> content.setMergeFailure("cannot merge: x"));
+    assertThat(why(1)).contains("cannot merge: x").contains("restart node 2");
+    change(1, content -> content.setSupportedFormat(0));
+    assertThat(why(2)).contains("upgrade node 1");
+    takes(1, 2);
+    assertThat(why(2)).contains("restart node 1 without --seed-from");
+    change(2, content -> content.setMergeInto(3));
+    assertThat(why(2)).contains("names nodes 2, 3");
+  }
+
+  @Test
+  void advice_namesANodeThatHasAllTables() {
+    says(1, table("t", 9, "a"));
+    says(2, table("t", 1, "b"), table("u", 1, "c"));
+    says(3);
+    assertThat(why(1)).contains("--merge-into 2");
+    says(3, table("v", 1, "d"));
+    assertThat(why(1)).contains("give the files the same tables");
+  }
+
+  @Test
+  void anOvertakenMessage_doesNotEndAMerge() {
+    FirstAnswers answers = new FirstAnswers();
+    FirstContent merging = file(2, 20).toBuilder().setMerging(7).setRevision(1).build();
+    answers.hear(merging);
+    answers.hear(file(2, 20));
+    assertThat(answers.with(file(1, 10))).containsEntry(2, merging);
   }
 }

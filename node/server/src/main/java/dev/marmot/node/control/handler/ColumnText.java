@@ -20,15 +20,22 @@ final class ColumnText {
   static final int ROW_BYTES = 1 << 20;
 
   private final Charset charset;
-  private int left = ROW_BYTES;
+  private final int valueBytes;
+  private int left;
 
-  /**
-   * Prepares for one row.
-   *
-   * @param charset the encoding of the file
-   */
   ColumnText(Charset charset) {
+    this(charset, VALUE_BYTES, ROW_BYTES);
+  }
+
+  private ColumnText(Charset charset, int valueBytes, int rowBytes) {
     this.charset = charset;
+    this.valueBytes = valueBytes;
+    this.left = rowBytes;
+  }
+
+  /** One that truncates nothing. */
+  static ColumnText whole(Charset charset) {
+    return new ColumnText(charset, Integer.MAX_VALUE, Integer.MAX_VALUE);
   }
 
   List<ColumnValue> key(RowImage image) {
@@ -68,7 +75,7 @@ final class ColumnText {
   private void text(byte[] bytes, ColumnValue.Builder to) {
     try {
       String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      int most = Math.min(VALUE_BYTES, left);
+      int most = Math.min(valueBytes, left);
       if (text.length() > most) {
         // Never half a character.
         int end = most > 0 && Character.isHighSurrogate(text.charAt(most - 1)) ? most - 1 : most;
@@ -83,7 +90,7 @@ final class ColumnText {
   }
 
   private void hex(byte[] bytes, ColumnValue.Builder to) {
-    int most = Math.min(VALUE_BYTES, left) / 2;
+    int most = Math.min(valueBytes, left) / 2;
     byte[] shown = bytes.length > most ? Arrays.copyOf(bytes, most) : bytes;
     left -= 2 * shown.length;
     to.setHex(true)

@@ -18,7 +18,9 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Shows the conflict log. Immutable. */
 record ConflictsHandler(SqliteReplicaStore store) {
@@ -98,15 +100,46 @@ record ConflictsHandler(SqliteReplicaStore store) {
   /** An operator wants the row that lost. */
   RestoreConflictReply restore(RestoreConflictRequest request) {
     long id = request.getId();
+    Supplier<ControlException> none =
+        () ->
+            ClusterFaults.invalid(
+                "cannot write the row again: there is no conflict %d on this node; each node has its own ids, see `marmot conflicts`"
+                    .formatted(id));
+    Conflict conflict = store.kept().conflict(id, request.getArchived()).orElseThrow(none);
+    if (request.getSafe()) {
+      checkParents(id, conflict);
+    }
+    Optional<RowImage> replaced = store.kept().present(conflict.losing());
     RowImage row =
         (request.getArchived() ? store.kept().putBackArchived(id) : store.kept().putBack(id))
-            .orElseThrow(
-                () ->
-                    new ControlException(
-                        Kind.INVALID,
-                        "cannot write the row again: there is no conflict %d on this node"
-                            .formatted(request.getId())));
-    return RestoreConflictReply.newBuilder().setTable(row.table()).build();
+            .orElseThrow(none);
+    ColumnText text = new ColumnText(store.charset());
+    return RestoreConflictReply.newBuilder()
+        .setTable(row.table())
+        .addAllKey(text.key(row))
+        .addAllReplaced(replaced.map(text::values).orElse(List.of()))
+        .build();
+  }
+
+  private void checkParents(long id, Conflict conflict) {
+    String cannot =
+        "cannot restore conflict %d: %s; insert its values as a new row with SQL, or repeat with --force";
+    if (conflict.reason() == Conflict.Reason.ORPHANED) {
+      throw ClusterFaults.invalid(
+          cannot.formatted(
+              id, "the row that it references was not merged, and another row may have that key"));
+    }
+    boolean otherRow =
+        conflict.reason() == Conflict.Reason.INSERTED_TWICE
+            || conflict.reason() == Conflict.Reason.RENUMBERED;
+    List<String> children = otherRow ? store.kept().referencing(conflict.losing()) : List.of();
+    if (!children.isEmpty()) {
+      throw ClusterFaults.invalid(
+          cannot.formatted(
+              id,
+              "another row has its key, and would pass its rows in %s to this one"
+                  .formatted(String.join(", ", children))));
+    }
   }
 
   static ConflictEntry entry(LoggedConflict logged, ColumnText text) {

@@ -69,7 +69,7 @@ final class HeldRowsHandler {
         .build();
   }
 
-  private static HeldEntry entry(Held held, long sinceMillis, ColumnText text) {
+  static HeldEntry entry(Held held, long sinceMillis, ColumnText text) {
     return HeldEntry.newBuilder()
         .setId(held.id())
         .setSinceMillis(sinceMillis)

@@ -25,7 +25,7 @@ final class Leaderless {
       return ("no leader: no raft log has one, because too few members reach each other%s; start"
                   + " those")
               .formatted(silent)
-          + " that are down";
+          + " that are down, or if they are lost for good, see `marmot recover`";
     }
     return "no leader: "
         + String.join(", ", leaderless)

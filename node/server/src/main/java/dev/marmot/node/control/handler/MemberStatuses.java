@@ -40,6 +40,7 @@ final class MemberStatuses {
               .setAddress(member.address())
               .setWitness(witnesses.contains(member.id()))
               .setNonVoting(nonVoters.contains(member.id()))
+              .setDrained(status.getReachable() && status.getSummary().getDrained())
               .build());
     }
     return members;

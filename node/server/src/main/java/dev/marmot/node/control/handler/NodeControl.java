@@ -44,6 +44,7 @@ public final class NodeControl implements ControlPlane {
   private final ShardsHandler shards;
   private final Meters meters;
   private final Feed feed;
+  private final FeedOpening opening;
   private final SummaryHandler summaries;
   private final CallHandlers handlers;
 
@@ -59,6 +60,7 @@ public final class NodeControl implements ControlPlane {
       HistoryRecorder history) {
     this.node = node;
     this.feed = feed;
+    this.opening = new FeedOpening(node, feed, health);
     this.meters = meters;
     this.health = health;
     this.held = new HeldRowsHandler(node.store(), node.replicator());
@@ -66,7 +68,7 @@ public final class NodeControl implements ControlPlane {
         new SchemaHandler(node.config().replication().schema(), node.store(), node.replicator());
     this.summaries = new SummaryHandler(node, health, meters);
     this.status = new StatusHandler(node, health, schema, summaries);
-    this.shards = new ShardsHandler(node.config().self(), node.raft(), node::applied);
+    this.shards = new ShardsHandler(node.config().self(), node.raft(), node.peers(), node::applied);
 
     PositionHandler positions =
         new PositionHandler(node.config().self().value(), node.replicator());
@@ -74,7 +76,7 @@ public final class NodeControl implements ControlPlane {
     RemovalsHandler removals = new RemovalsHandler(node);
     this.handlers =
         new PrimaryHandler(node)
-            .addTo(feed.handlers())
+            .addTo(feed.handlers(), health)
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .on(ControlGrpc.getBarrierMethod(), new BarrierHandler(barrier)::pass)
             .on(ControlGrpc.getPositionMethod(), positions::position)
@@ -113,13 +115,15 @@ public final class NodeControl implements ControlPlane {
 
   @Override
   public <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
-    return handlers.call(method, request);
+    return FeedOpening.isNeededFor(request)
+        ? opening.await().thenCompose(open -> handlers.call(method, request))
+        : handlers.call(method, request);
   }
 
   @Override
   public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches)
       throws InterruptedException {
-    feed.changes(request, batches);
+    feed.changes(opening.await(request), batches);
   }
 
   public Primaries primaries() {

@@ -1,5 +1,6 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.control.ControlException;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -105,7 +107,10 @@ public final class NodeHealth implements AutoCloseable {
   }
 
   private String writes() {
-    return node.primaries().view().role() == WriterRole.WRITER ? "; the application can write" : "";
+    return node.primaries().view().role() == WriterRole.WRITER
+            && !node.store().merging().refusesWrites()
+        ? "; the application can write"
+        : "";
   }
 
   private CatchUp.Look place() {
@@ -139,6 +144,19 @@ public final class NodeHealth implements AutoCloseable {
                 }
               });
     }
+  }
+
+  /** Refuses at once what only a majority can decide, and no option can force. */
+  <Q, R> Function<Q, R> withQuorum(String what, Function<Q, R> handler) {
+    return request -> {
+      if (state() == State.WAITING_FOR_QUORUM) {
+        throw new ControlException(
+            ControlException.Kind.UNAVAILABLE,
+            "cannot %s: %s"
+                .formatted(what, reasons().stream().findFirst().orElse("no quorum; try again")));
+      }
+      return handler.apply(request);
+    };
   }
 
   /** Whether this node has replicated since it was started. */
@@ -231,6 +249,10 @@ public final class NodeHealth implements AutoCloseable {
       return List.of(State.FILE_IN_DOUBT + ": " + doubt.get().getMessage());
     }
     List<String> reasons = new ArrayList<>();
+    if (raft.status().isEmpty()) {
+      // The first comparison is the cause of all else.
+      obstacles.forEach(obstacle -> obstacle.get().ifPresent(reasons::add));
+    }
     List<String> leaderless = leaderless();
     if (!leaderless.isEmpty()) {
       reasons.add(Leaderless.reason(leaderless, raft.status().size(), unreachable()));
@@ -240,12 +262,15 @@ public final class NodeHealth implements AutoCloseable {
           "its raft logs are not open yet (unreachable: " + String.join(", ", unreachable()) + ")");
     }
     raft.status().forEach(log -> log.trouble().ifPresent(reasons::add));
-    if (!captures()) {
+    if (!captures() && (reasons.isEmpty() || !raft.status().isEmpty())) {
       reasons.add("this node is still registering its start in the order log");
     }
     replicator.error().ifPresent(reasons::add);
     reasons.addAll(obstacles());
-    return reasons;
+    if (!leaderless.isEmpty() && raft.isDrained()) {
+      reasons.add("this node is drained and stands for no election; `marmot rebalance` ends that");
+    }
+    return reasons.stream().distinct().toList();
   }
 
   private List<String> obstacles() {

@@ -158,11 +158,11 @@ record PrimaryHandler(NodeParts node) {
             commits.copy().map(copy -> " and the copy " + copy).orElse(""));
   }
 
-  CallHandlers addTo(CallHandlers handlers) {
+  CallHandlers addTo(CallHandlers handlers, NodeHealth health) {
     return handlers
         .on(ControlGrpc.getPrimaryMethod(), this::show)
-        .on(ControlGrpc.getMovePrimaryMethod(), this::move)
+        .on(ControlGrpc.getMovePrimaryMethod(), health.withQuorum("move the primary", this::move))
         .on(ControlGrpc.getKeepUnsentMethod(), this::keepUnsent)
-        .on(ControlGrpc.getSetWritersMethod(), this::set);
+        .on(ControlGrpc.getSetWritersMethod(), health.withQuorum("change the writers", this::set));
   }
 }

@@ -73,7 +73,8 @@ final class RemoveHandler {
     log.atWarn().addKeyValue("node", node).addKeyValue("force", force).log("removing a node");
     CompletionStage<Boolean> out =
         isMember
-            ? flushThenRemove(new NodeId(node), force)
+            ? raft.checkRemoval(new NodeId(node), force)
+                .thenCompose(possible -> flushThenRemove(new NodeId(node), force))
             : CompletableFuture.completedFuture(false);
     return ClusterFaults.told(
         out.thenCompose(
@@ -160,7 +161,7 @@ final class RemoveHandler {
         "cannot remove %s: %s, which was asked, %s; perhaps only %s can give it"
                 .formatted(node, self, how, node)
             + " what it lacks; ask again when `marmot status` says REPLICATING, ask another member,"
-            + " or force it",
+            + " or accept the loss with --force",
         failure);
   }
 }

@@ -2,6 +2,7 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MoveReply;
@@ -36,6 +37,7 @@ final class ShardsHandler {
   private final NodeId self;
   private final RaftNode raft;
   private final ClusterMembers members;
+  private final PeerWatch peers;
   private final ToLongFunction<LogStatus> applied;
 
   /**
@@ -43,7 +45,8 @@ final class ShardsHandler {
    *
    * @param applied up to where a log is applied in this node's file
    */
-  ShardsHandler(NodeId self, RaftNode raft, ToLongFunction<LogStatus> applied) {
+  ShardsHandler(NodeId self, RaftNode raft, PeerWatch peers, ToLongFunction<LogStatus> applied) {
+    this.peers = peers;
     this.self = self;
     this.raft = raft;
     this.members = new ClusterMembers(raft);
@@ -76,6 +79,8 @@ final class ShardsHandler {
         .addAllVoters(status.voters().stream().map(NodeId::value).sorted().toList())
         .addAllListeners(status.listeners().stream().map(NodeId::value).sorted().toList())
         .setActive(status.active())
+        .addAllDrained(
+            status.voters().stream().filter(peers::isDrained).map(NodeId::value).sorted().toList())
         .build();
   }
 
@@ -121,7 +126,7 @@ final class ShardsHandler {
     return raft.transferLeadership(each, to)
         .exceptionallyCompose(
             failure ->
-                attempts > 1
+                attempts > 1 && !peers.isDrained(to)
                     ? CompletableFuture.supplyAsync(
                             () -> transfer(each, to, attempts - 1),
                             CompletableFuture.delayedExecutor(
@@ -160,12 +165,15 @@ final class ShardsHandler {
       throw ClusterFaults.invalid(what + "it is the only member, so no other node can lead");
     }
     return ClusterFaults.told(raft.drain(target))
+        .thenCompose(
+            done -> target.equals(self) ? CompletableFuture.completedFuture(done) : peers.refresh())
         .thenApply(done -> DrainReply.newBuilder().setNode(asked).build());
   }
 
   /** Completes when all members that are up know that leaders are to be spread; they then move. */
   CompletionStage<RebalanceReply> rebalance(RebalanceRequest request) {
     return ClusterFaults.told(raft.rebalance())
+        .thenCompose(done -> peers.refresh())
         .thenApply(done -> RebalanceReply.getDefaultInstance());
   }
 }

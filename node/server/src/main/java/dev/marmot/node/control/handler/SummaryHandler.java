@@ -45,7 +45,7 @@ final class SummaryHandler {
       newest = make(now);
       madeNanos = now;
     }
-    return newest;
+    return newest.toBuilder().setDrained(node.raft().isDrained()).build();
   }
 
   private long raftBytes(long now) {

@@ -40,7 +40,7 @@ public final class WitnessControl implements ControlPlane {
     this.self = config.self();
     this.status = status;
     this.meters = meters;
-    this.shards = new ShardsHandler(self, raft, LogStatus::committed);
+    this.shards = new ShardsHandler(self, raft, status.peers(), LogStatus::committed);
     this.handlers =
         new CallHandlers()
             .atOnce(ControlGrpc.getStatusMethod(), status::status)

@@ -60,6 +60,10 @@ public final class WitnessStatus {
     this.obstacles = List.copyOf(obstacles);
   }
 
+  PeerWatch peers() {
+    return peers;
+  }
+
   /** Whether it was seen ready since its start. */
   public boolean everReady() {
     return everReady;
@@ -130,6 +134,7 @@ public final class WitnessStatus {
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNanos))
         .setRaftBytes(retention.bytes())
         .addAllWarnings(SummaryHandler.abridged(readiness.warnings()))
+        .setDrained(raft.isDrained())
         .setProblem(
             Stream.concat(readiness.reasons().stream(), readiness.warnings().stream())
                 .findFirst()

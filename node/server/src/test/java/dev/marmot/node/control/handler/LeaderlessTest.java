@@ -24,6 +24,6 @@ class LeaderlessTest {
                 List.of("order log", "shard 1"), 2, List.of("n2 at b:1: nobody listens")))
         .isEqualTo(
             "no leader: no raft log has one, because too few members reach each other"
-                + " (unreachable: n2 at b:1: nobody listens); start those that are down");
+                + " (unreachable: n2 at b:1: nobody listens); start those that are down, or if they are lost for good, see `marmot recover`");
   }
 }

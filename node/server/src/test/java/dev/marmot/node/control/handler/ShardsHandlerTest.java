@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MoveReply;
 import dev.marmot.proto.v1.MoveRequest;
+import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.RebalanceRequest;
 import dev.marmot.proto.v1.RemoveReply;
 import dev.marmot.proto.v1.RemoveRequest;
@@ -38,7 +41,14 @@ class ShardsHandlerTest {
   private final FakeRaftNode raft = new FakeRaftNode(3, 2);
   private final ShardsHandler shards =
       new ShardsHandler(
-          new NodeId(1), raft, status -> status.log().isOrderLog() ? 50 : status.committed());
+          new NodeId(1),
+          raft,
+          new PeerWatch(
+              raft,
+              new NodeId(1),
+              NodeIdentity.getDefaultInstance(),
+              new ClusterFormat(ClusterFormat.SUPPORTED, format -> {})),
+          status -> status.log().isOrderLog() ? 50 : status.committed());
   private final RemoveHandler removal =
       new RemoveHandler(
           new NodeId(1),

@@ -1,0 +1,123 @@
+package dev.marmot.sqlite.store;
+
+import dev.marmot.sqlite.HeldRow;
+import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.codec.CodecException;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.kept.ConflictLog;
+import dev.marmot.sqlite.kept.HeldRows;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.SchemaReader;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
+import java.nio.charset.Charset;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What only Marmot's tables in a stopped node's file record about the application's rows. Confined
+ * to one thread; it only reads.
+ */
+public final class Leftovers {
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+
+  private Leftovers() {}
+
+  /** Is told of everything, in this order. */
+  public interface Visitor {
+    /** How the file writes text. */
+    void encoding(Charset charset);
+
+    void conflict(LoggedConflict entry);
+
+    void rejected(HeldRow row);
+
+    /** A change that is not known to be replicated; the image has only the key. */
+    void unsent(RowImage key);
+
+    /** A schema change that is not known to be replicated. */
+    void unsentSchema(String change);
+  }
+
+  /**
+   * Reads a file; tells nothing if it was never replicated.
+   *
+   * @throws SqliteReplicationException when Marmot's tables cannot be read
+   */
+  public static void read(Path database, Visitor visitor) {
+    try (Connection file = new DatabaseFile(database, LOCK_WAIT).connectReadOnly()) {
+      Statements.execute(file, "BEGIN");
+      if (!Bookkeeping.exists(file)) {
+        return;
+      }
+      visitor.encoding(
+          Charset.forName(Statements.text(file, "PRAGMA main.encoding").orElse("UTF-8")));
+      if (OwnTable.CONFLICT.exists(file)) {
+        ConflictLog.forEach(
+            file,
+            0,
+            entry -> {
+              visitor.conflict(entry);
+              return true;
+            });
+      }
+      if (OwnTable.HELD.exists(file)) {
+        HeldRows.forEach(
+            file,
+            0,
+            row -> {
+              visitor.rejected(row);
+              return true;
+            });
+      }
+      if (OwnTable.CHANGE_LOG.exists(file)) {
+        unsent(file, visitor);
+      }
+      SchemaMemory.load(file)
+          .ifPresent(known -> known.describePending().forEach(visitor::unsentSchema));
+    } catch (SQLException | CodecException | IllegalArgumentException e) {
+      throw new SqliteReplicationException(
+          "cannot read Marmot's tables in %s: %s".formatted(database, e.getMessage()), e);
+    }
+  }
+
+  private static void unsent(Connection file, Visitor visitor) throws SQLException {
+    DatabaseSchema schema = new SchemaReader().read(file);
+    Map<Long, TableSchema> tables = new HashMap<>();
+    schema.all().forEach(table -> tables.put(table.id(), table));
+    tables.remove(Hooks.NO_TABLE);
+    long sent = Bookkeeping.load(file).newestOwnSeq();
+    try (ChangeLog log = ChangeLog.open(file, schema)) {
+      ChangeLog.Visitor tell =
+          (seq, id, row) -> {
+            TableSchema table = tables.get(id);
+            if (table != null) {
+              visitor.unsent(
+                  new RowImage(
+                      table.shape(),
+                      log.key(row, RowReader.keyArity(table)),
+                      List.of(),
+                      true,
+                      false,
+                      0));
+            }
+            return true;
+          };
+      log.heldBack((seq, id, row) -> seq <= sent && tell.visit(seq, id, row));
+      log.tail(sent, tell);
+    }
+  }
+}
