@@ -52,12 +52,16 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
                       help="one application migrates, 20 times a schedule; a plain SQLite file is the oracle")
     made.add_argument("--primary", action="store_const", const="true",
                       help="terms, fencing and rollback on SQLite files; each must hold one server's history")
+    made.add_argument("--keys", action="store_const", const="true",
+                      help="three nodes insert into random parent, child and join tables; no row may change its parent")
     chosen = made.parse_args()
     tests = ("LongMigrations", "MigrationsTest") if chosen.migrations else ("LongSimulation", "SimulationTest")
     if chosen.single_writer:
         tests = ("LongMigrations", "SingleWriterTest")
     if chosen.primary:
         tests = ("LongMigrations", "PrimaryTermsTest")
+    if chosen.keys:
+        tests = ("LongMigrations", "ConcurrentInsertsTest")
     _run("simulate", "node/engine", tests, chosen)
 
 

@@ -52,6 +52,28 @@ public interface ApplyTransaction extends AutoCloseable {
    */
   void followReferences(List<RowMove> moves);
 
+  /**
+   * The pending rows whose own keys hold one of the old keys, each to be {@linkplain
+   * ReplicaRow#rekey given} its new key.
+   *
+   * @param covered newest row of the change log that the ordered change set covers
+   */
+  default List<NewKey> followKeys(List<RowMove> moves, long covered) {
+    return List.of();
+  }
+
+  /** A pending row under its present key and its new one, without values. */
+  record NewKey(RowImage from, RowImage to) {}
+
+  /** The image under a key that differs in references. */
+  default RowImage under(RowImage image, List<SqliteValue> key) {
+    throw new UnsupportedOperationException(
+        "cannot change a key: this store has no references in keys");
+  }
+
+  /** The key of this image is used, by this file or another, so SQLite must not choose it again. */
+  default void keyUsed(RowImage image, boolean own) {}
+
   /** Shows all parked images, one after the other; each may be unparked meanwhile. */
   void forEachParked(Consumer<Parked> visitor);
 

@@ -73,6 +73,35 @@ public record CapturedChanges(
         checksums);
   }
 
+  /** Whether a row is from a table with key blocks. */
+  public boolean hasKeyBlocks() {
+    return rows.stream().anyMatch(row -> row.ownership() != RowImage.KeyOwnership.NONE);
+  }
+
+  /** The same for a cluster that does not know them: their rows keep their keys. */
+  public CapturedChanges withoutKeyBlocks() {
+    List<RowImage> fixed =
+        rows.stream()
+            .map(
+                row ->
+                    row.ownership() == RowImage.KeyOwnership.NONE
+                        ? row
+                        : row.numbered(false, RowImage.KeyOwnership.NONE))
+            .toList();
+    return new CapturedChanges(
+        fixed,
+        maxSeq,
+        newest,
+        base,
+        schemaVersion,
+        file,
+        complete,
+        schema,
+        atMillis,
+        unfinished,
+        checksums);
+  }
+
   /** Rows of a schema that nobody changed. */
   public CapturedChanges(
       List<RowImage> rows,

@@ -127,6 +127,20 @@ public interface ReplicaRow {
    */
   void moveTo(RowImage there, long covered);
 
+  /** The same for a row of {@link ApplyTransaction#followKeys}. */
+  default void rekey(RowImage there) {
+    throw new UnsupportedOperationException(
+        "cannot change a key: this store has no references in keys");
+  }
+
+  /**
+   * Whether the image holds the key of another node's row, under which a pending row stands here
+   * until it moves.
+   */
+  default boolean awaitsParent() {
+    return false;
+  }
+
   // --- Images that wait for a pending local row.
 
   /** The image that is parked under the key. */

@@ -26,7 +26,34 @@ public record RowImage(
     long keyHash,
     boolean inserted,
     boolean resent,
-    boolean movable) {
+    boolean movable,
+    KeyOwnership ownership) {
+
+  /** Whose block had the key of an inserted row. */
+  public enum KeyOwnership {
+    /** The row is not new, or its table has no key blocks. */
+    NONE,
+    /** That of its origin. */
+    OWN,
+    /** That of another node. */
+    FOREIGN
+  }
+
+  /** An image of a table without key blocks. */
+  public RowImage(
+      TableShape shape,
+      List<SqliteValue> key,
+      List<SqliteValue> values,
+      boolean tombstone,
+      boolean over,
+      long keyHash,
+      boolean inserted,
+      boolean resent,
+      boolean movable) {
+    this(
+        shape, key, values, tombstone, over, keyHash, inserted, resent, movable, KeyOwnership.NONE);
+  }
+
   /** An image of a row that was there before, or whose past is not known. */
   public RowImage(
       TableShape shape,
@@ -48,24 +75,35 @@ public record RowImage(
     return new RowImage(shape, key, List.of(), true, false, keyHash);
   }
 
-  /**
-   * The same under another key, which is one integer. What its origin kept away from the old one is
-   * not in its way there.
-   */
+  /** The same under another key, which is one integer. */
   public RowImage under(long rowid, long newKeyHash) {
-    List<SqliteValue> newKey = List.of(new SqliteValue.Int(rowid));
+    return under(List.of(new SqliteValue.Int(rowid)), newKeyHash);
+  }
+
+  /**
+   * The same under another key. What its origin kept away from the old one is not in its way there.
+   */
+  public RowImage under(List<SqliteValue> newKey, long newKeyHash) {
     return new RowImage(
-        shape, newKey, values, tombstone, false, newKeyHash, inserted, resent, movable);
+        shape, newKey, values, tombstone, false, newKeyHash, inserted, resent, movable, ownership);
+  }
+
+  /** The same with what is known of its key. */
+  public RowImage numbered(boolean mayMove, KeyOwnership block) {
+    return new RowImage(
+        shape, key, values, tombstone, over, keyHash, inserted, resent, mayMove, block);
   }
 
   /** The same, and its origin had seen nothing of what is under the key. */
   public RowImage unseeing() {
-    return new RowImage(shape, key, values, tombstone, true, keyHash, inserted, resent, movable);
+    return new RowImage(
+        shape, key, values, tombstone, true, keyHash, inserted, resent, movable, ownership);
   }
 
   /** The same with other values. */
   public RowImage with(List<SqliteValue> other) {
-    return new RowImage(shape, key, other, tombstone, over, keyHash, inserted, resent, movable);
+    return new RowImage(
+        shape, key, other, tombstone, over, keyHash, inserted, resent, movable, ownership);
   }
 
   /** The key, where it is one integer. */

@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The hidden rows of one table by their unique values, in one transaction. Two nodes that fill a
- * table without a declared key hide thousands of each other's rows for a moment, and each image is
- * compared with them. Confined to the applier thread.
+ * The hidden or the parked rows of one table by their unique values, in one transaction. Two nodes
+ * that fill a table without a declared key hide thousands of each other's rows for a moment, and
+ * each image is compared with them. Confined to the applier thread.
  */
 final class HiddenValues {
   private record Value(int index, SqliteValue value) {}
@@ -23,6 +23,7 @@ final class HiddenValues {
   private final UniqueColumns unique;
   private final Map<Value, Set<RowKey>> keys = new HashMap<>();
   private final Map<Integer, Set<Class<?>>> classes = new HashMap<>();
+  private final Set<RowKey> all = new LinkedHashSet<>();
   private boolean complete = true;
 
   HiddenValues(UniqueColumns unique, Map<RowKey, RowImage> hidden) {
@@ -32,6 +33,7 @@ final class HiddenValues {
 
   /** One more is hidden. What is hidden no more may stay. */
   void add(RowKey key, RowImage image) {
+    all.add(key);
     Optional<List<SqliteValue>> values = unique.deciding(image);
     complete &= values.isPresent();
     for (int i = 0; i < values.map(List::size).orElse(0); i++) {
@@ -44,10 +46,10 @@ final class HiddenValues {
   }
 
   /** Keys among which are those of all rows that exclude an image. */
-  Collection<RowKey> candidates(RowImage image, Map<RowKey, RowImage> hidden) {
+  Collection<RowKey> candidates(RowImage image) {
     Optional<List<SqliteValue>> values = unique.deciding(image);
     if (!complete || values.isEmpty()) {
-      return hidden.keySet();
+      return all;
     }
     Set<RowKey> found = new LinkedHashSet<>();
     for (int i = 0; i < values.get().size(); i++) {
@@ -57,7 +59,7 @@ final class HiddenValues {
       }
       Set<Class<?>> same = Set.of(value.getClass());
       if (value instanceof SqliteValue.Real || !classes.getOrDefault(i, same).equals(same)) {
-        return hidden.keySet(); // 1 and 1.0 are equal
+        return all; // 1 and 1.0 are equal
       }
       found.addAll(keys.getOrDefault(new Value(i, value), Set.of()));
     }

@@ -1,17 +1,25 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.KeyReference.NewKeys;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.ForeignKeys;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -47,15 +55,127 @@ public final class PendingReferences {
    */
   public void follow(Consumer<RowKey> changing) throws SQLException {
     for (TableSchema schema : side.tables().schema().tables().values()) {
-      boolean concerned =
-          schema.references().stream().anyMatch(one -> moved.containsKey(Sql.fold(one.table())));
-      TableWriter table = concerned ? side.tables().named(schema.name()) : null;
-      if (table != null) {
+      TableWriter table = isConcerned(schema) ? side.tables().named(schema.name()) : null;
+      if (table != null && !table.references().names().isEmpty()) {
         for (List<SqliteValue> key : pending(schema)) {
           follow(table, key, changing);
         }
       }
     }
+    followLocally();
+  }
+
+  /** Tables that do not replicate have only seen this node's row under the old key. */
+  private void followLocally() throws SQLException {
+    for (ForeignKeys.LocalReference local :
+        moved.isEmpty()
+            ? List.<ForeignKeys.LocalReference>of()
+            : ForeignKeys.local(side.connection(), side.tables().schema())) {
+      Map<Long, Long> keys = moved.get(Sql.fold(local.parent()));
+      if (keys != null) {
+        side.triggers().suspend(local.table(), local.triggers());
+        try (Query update =
+            new Query(
+                side.connection(),
+                "UPDATE main.%s SET %2$s=?2 WHERE %2$s=?1"
+                    .formatted(Sql.quote(local.table()), Sql.quote(local.column())))) {
+          for (Map.Entry<Long, Long> key : keys.entrySet()) {
+            update.bind(1, key.getKey()).bind(2, key.getValue()).update();
+          }
+        }
+      }
+    }
+  }
+
+  /**
+   * The pending rows whose own key holds a key that changed, each to be given to {@link #rekey}.
+   * The change log names them by their new keys already.
+   *
+   * @param covered the log is not read any more up to this row
+   */
+  public List<ApplyTransaction.NewKey> followKeys(long covered) throws SQLException {
+    List<ApplyTransaction.NewKey> rows = new ArrayList<>();
+    for (TableSchema schema : side.tables().schema().tables().values()) {
+      TableWriter table = isConcerned(schema) ? side.tables().named(schema.name()) : null;
+      if (table != null && table.references().anyInKey()) {
+        rows.addAll(followKeys(table, covered));
+      }
+    }
+    return rows;
+  }
+
+  private Collection<ApplyTransaction.NewKey> followKeys(TableWriter table, long covered)
+      throws SQLException {
+    TableSchema schema = table.schema();
+    List<KeyReference> references = table.references().in(schema.shape());
+    Map<RowKey, ApplyTransaction.NewKey> rows = new LinkedHashMap<>();
+    Map<Long, List<SqliteValue>> logged = new HashMap<>();
+    side.changeLog()
+        .tail(
+            side.contested().applied(),
+            (seq, id, row) -> {
+              List<SqliteValue> from =
+                  id == schema.id()
+                      ? side.changeLog().key(row, RowReader.keyArity(schema))
+                      : List.of();
+              List<SqliteValue> to = KeyReference.followInKey(from, references, newKeys);
+              RowKey old =
+                  to.equals(from) || from.contains(SqliteValue.Null.NULL)
+                      ? null
+                      : table.rowKey(from);
+              if (old != null && side.pending().newestSeq(id, old.canonical()).isPresent()) {
+                if (rows.put(
+                            old,
+                            new ApplyTransaction.NewKey(keyOnly(table, from), keyOnly(table, to)))
+                        == null
+                    && !ChangeLog.cause(row).inserted()) {
+                  repair(table, from);
+                }
+                if (seq > covered) {
+                  logged.put(seq, to);
+                }
+              }
+              return true;
+            });
+    ChangeLog.rekey(side.connection(), logged, RowReader.keyArity(schema));
+    return rows.values();
+  }
+
+  /**
+   * The application has changed a row that was there. Unless the order log's version is known here,
+   * all nodes lose it.
+   */
+  private void repair(TableWriter table, List<SqliteValue> key) throws SQLException {
+    RowKey old = table.rowKey(key);
+    if (side.kept().hidden().get(old).isEmpty() && side.kept().parked().get(old).isEmpty()) {
+      side.again().resend(table.schema(), key);
+    }
+  }
+
+  private static RowImage keyOnly(TableWriter table, List<SqliteValue> key) {
+    return new RowImage(
+        table.schema().shape(),
+        key,
+        List.of(),
+        true,
+        false,
+        table.keys().keyHash(table.rowKey(key).canonical()));
+  }
+
+  /** Gives a pending row another key. */
+  public static void rekey(
+      WriteSide side, TableWriter table, List<SqliteValue> from, List<SqliteValue> to)
+      throws SQLException {
+    side.triggers().suspend(table.schema());
+    table.move(from, to);
+    byte[] old = table.rowKey(from).canonical();
+    byte[] now = table.rowKey(to).canonical();
+    side.pending().move(table.schema().id(), old, now);
+    ChangeLog.moveHeldBack(side.connection(), table.schema().id(), old, now);
+  }
+
+  private boolean isConcerned(TableSchema table) {
+    return table.references().stream().anyMatch(one -> moved.containsKey(Sql.fold(one.table())));
   }
 
   private List<List<SqliteValue>> pending(TableSchema schema) throws SQLException {
@@ -76,5 +196,20 @@ public final class PendingReferences {
       side.triggers().suspend(table.schema());
       table.refer(key, now);
     }
+  }
+
+  /**
+   * Gives a pending row another rowid, which is its key.
+   *
+   * @param covered the log is not read any more up to this row
+   */
+  public static void renumber(WriteSide side, TableWriter table, long from, long to, long covered)
+      throws SQLException {
+    long id = table.schema().id();
+    if (side.pending().newestSeq(id, CanonicalKey.ofRowid(from)).orElse(0) > covered) {
+      ChangeLog.move(side.connection(), id, from, to, covered);
+    }
+    rekey(side, table, List.of(new SqliteValue.Int(from)), List.of(new SqliteValue.Int(to)));
+    side.keys().blocks().used(table.schema().name(), to);
   }
 }

@@ -30,7 +30,12 @@ final class ReferenceColumns implements AutoCloseable {
 
   ReferenceColumns(Connection connection, TableSchema schema) {
     this.schema = schema;
-    this.names = schema.references().stream().map(Reference::column).distinct().toList();
+    this.names =
+        schema.references().stream()
+            .map(Reference::column)
+            .filter(schema.columns()::contains)
+            .distinct()
+            .toList();
     this.read = new CastQuery(connection, this::readSql);
     this.write = new CastQuery(connection, this::writeSql);
   }
@@ -63,15 +68,26 @@ final class ReferenceColumns implements AutoCloseable {
 
   /** Where images of a shape hold such keys. */
   List<KeyReference> in(TableShape shape) {
-    return names.isEmpty() ? List.of() : places.of(shape);
+    return schema.references().isEmpty() ? List.of() : places.of(shape);
   }
 
   private List<KeyReference> find(TableShape shape) {
     List<String> columns = shape.columns().stream().map(Sql::fold).toList();
-    return schema.references().stream()
-        .map(one -> new KeyReference(columns.indexOf(Sql.fold(one.column())), one.table()))
-        .filter(reference -> reference.at() >= 0)
-        .toList();
+    List<String> key = shape.keyColumns().stream().map(Sql::fold).toList();
+    List<KeyReference> found = new ArrayList<>();
+    for (Reference one : schema.references()) {
+      String name = Sql.fold(one.column());
+      int at = Math.max(columns.indexOf(name), key.indexOf(name));
+      if (at >= 0) {
+        found.add(new KeyReference(at, one.table(), key.contains(name)));
+      }
+    }
+    return List.copyOf(found);
+  }
+
+  /** Whether the table's key holds keys of other rows. */
+  boolean anyInKey() {
+    return schema.references().stream().anyMatch(one -> !names.contains(one.column()));
   }
 
   /** Their values in one row; none when there is no such row. */

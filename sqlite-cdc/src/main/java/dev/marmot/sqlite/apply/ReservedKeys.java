@@ -6,8 +6,10 @@ import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
+import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.keys.KeyReservation;
 import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Autoincrement;
@@ -28,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class ReservedKeys {
   private final Connection connection;
   private final SchemaTracker<TableWriter> tracker;
-  private final Optional<KeyOwner> owner;
+  private final BlockMaintenance blocks;
+
+  /** Empty once all tables have key blocks. */
+  private Optional<KeyOwner> owner;
 
   /** Largest deleted key of each table in this transaction. */
   private final Map<String, Long> deleted = new HashMap<>();
@@ -42,17 +47,23 @@ public final class ReservedKeys {
       Connection connection,
       SchemaTracker<TableWriter> tracker,
       StoreOptions options,
-      ReplicaState state)
+      ReplicaState state,
+      BlockMaintenance blocks)
       throws SQLException {
+    this.blocks = blocks;
     this.connection = connection;
     this.tracker = tracker;
-    this.owner = options.keysOf();
+    this.owner = KeyPolicy.isForAll(connection) ? Optional.empty() : options.keysOf();
 
     follow(state.writers());
     observe();
     if (keys != null) {
       keys.members(state.minEpoch().keySet());
     }
+  }
+
+  public BlockMaintenance blocks() {
+    return blocks;
   }
 
   /** Starts or stops reserving. */
@@ -77,9 +88,14 @@ public final class ReservedKeys {
   /** Looks which keys the application has used. */
   void observe() throws SQLException {
     deleted.clear();
+    blocks.begin();
     if (tables != tracker.tables()) {
       tables = tracker.tables();
       counted = Autoincrement.tables(connection, tracker.tables().schema());
+      if (owner.isPresent() && KeyPolicy.isForAll(connection)) {
+        owner = Optional.empty();
+        follow(WriterTerm.NONE);
+      }
     }
     if (keys != null) {
       keys.tables(counted);
@@ -97,8 +113,12 @@ public final class ReservedKeys {
   /** Whether the application is about to choose keys that belong to other nodes. */
   public boolean areDue() {
     try {
-      return keys != null && keys.due();
+      return (keys != null && keys.due()) || blocks.isDue();
     } catch (SQLException e) {
+      if (SqliteError.isStatementFault(e)) {
+        return false; // the application has just dropped a table, and the next capture looks at
+        // that
+      }
       throw SqliteReplicationException.cannot("read the sequences of keys", e);
     }
   }
@@ -108,7 +128,8 @@ public final class ReservedKeys {
    */
   public boolean areDeferred() {
     try {
-      return keys != null && !keys.scarce() && ApplicationTransactions.of(connection).anyReading();
+      return (keys == null || !keys.scarce())
+          && ApplicationTransactions.of(connection).anyReading();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("read the sequences of keys", e);
     }
@@ -132,5 +153,6 @@ public final class ReservedKeys {
       keys.members(members);
       keys.reserve();
     }
+    blocks.reserve();
   }
 }

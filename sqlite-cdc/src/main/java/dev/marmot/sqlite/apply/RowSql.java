@@ -21,19 +21,17 @@ final class RowSql {
         + RowReader.keyCondition(table, parameters);
   }
 
-  /** Gives the row under the first rowid the second one. */
+  /** The parameters are the old key, then the new one. */
   static String move(TableSchema table, Parameters parameters) {
-    String rowid = Sql.rowid(table.rowidName().orElseThrow());
+    List<String> key = RowReader.keyNames(table);
     return "UPDATE main."
         + Sql.quote(table.name())
         + " SET "
-        + rowid
-        + "="
-        + parameters.at(2)
+        + IntStream.range(0, key.size())
+            .mapToObj(i -> Sql.quote(key.get(i)) + "=" + parameters.at(key.size() + i + 1))
+            .collect(Collectors.joining(","))
         + " WHERE "
-        + rowid
-        + "="
-        + parameters.at(1);
+        + RowReader.keyCondition(table, parameters);
   }
 
   /** Inserts a whole row: key, columns, and the rowid where it is not the key. */

@@ -49,7 +49,7 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
   }
 
   @Override
-  public final void park(int origin) {
+  public void park(int origin) {
     open.judge("park a row", () -> in.kept().parked().add(key, image, origin));
   }
 

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.bookkeeping.NextState;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
@@ -50,7 +51,8 @@ public final class SqliteTransaction implements ApplyTransaction {
     this.publish = publish;
     this.next = new NextState(before);
     this.open = new OpenTransaction(side);
-    this.rows = new RowContext(open, side, new RowsRead(), new Vacated(), new HashMap<>());
+    this.rows =
+        new RowContext(open, side, new RowsRead(), new Vacated(), new HashMap<>(), new HashMap<>());
   }
 
   /** Takes the write lock; nothing of the transaction exists when this fails. */
@@ -109,6 +111,25 @@ public final class SqliteTransaction implements ApplyTransaction {
   public RowImage under(RowImage image, long key) {
     return image.under(
         key, CanonicalKey.keyHash(NameIds.table(image.shape()), CanonicalKey.ofRowid(key)));
+  }
+
+  @Override
+  public RowImage under(RowImage image, List<SqliteValue> key) {
+    return image.under(
+        key,
+        CanonicalKey.keyHash(NameIds.table(image.shape()), key(image.under(key, 0)).canonical()));
+  }
+
+  @Override
+  public List<NewKey> followKeys(List<RowMove> moves, long covered) {
+    return open.get(
+        "update the references to rows whose key changed",
+        () -> new PendingReferences(side, moves).followKeys(covered));
+  }
+
+  @Override
+  public void keyUsed(RowImage image, boolean own) {
+    side.keys().blocks().ordered(image, own);
   }
 
   @Override

@@ -291,33 +291,49 @@ final class TableRow extends SqliteRow {
     open.run(
         "give a row of table " + table.schema().name() + " another rowid",
         () -> {
-          in.side().triggers().suspend(table.schema());
           in.read().forget(key());
           in.read().forget(of(in, table, there).key());
-          table.move(from, to);
-          in.side().moveKey(table.schema().id(), from, to, covered);
+          PendingReferences.renumber(in.side(), table, from, to, covered);
         });
   }
 
   @Override
+  public void rekey(RowImage there) {
+    open.run(
+        "give a row of table " + table.schema().name() + " another key",
+        () -> {
+          in.read().forget(key());
+          in.read().forget(of(in, table, there).key());
+          PendingReferences.rekey(in.side(), table, image().key(), there.key());
+        });
+  }
+
+  @Override
+  public boolean awaitsParent() {
+    return in.kept().hidden().any()
+        && !image().tombstone()
+        && open.get(
+            "read the change log",
+            () -> in.side().contested().anyIn(image(), table.references().in(image().shape())));
+  }
+
+  @Override
+  public void park(int origin) {
+    super.park(origin);
+    HiddenValues known = in.parkedValues().get(table.schema().name());
+    if (known != null) {
+      known.add(new RowKey(Sql.fold(key().table()), key().canonical()), image());
+    }
+  }
+
+  @Override
   public List<Parked> parkedColliders() {
-    if (image().tombstone() || !hasUniqueIndexes()) {
+    if (image().tombstone() || !hasUniqueIndexes() || !in.kept().parked().any()) {
       return List.of();
     }
     List<Parked> colliders = new ArrayList<>();
     open.judge(
-        "compare with deferred rows",
-        () -> {
-          String name = Sql.fold(table.schema().name());
-          for (RowKey other : in.kept().parked().keys()) {
-            if (other.table().equals(name)) {
-              Parked parked = in.kept().parked().get(other).orElseThrow();
-              if (collidesWith(parked.image())) {
-                colliders.add(parked);
-              }
-            }
-          }
-        });
+        "compare with deferred rows", () -> colliders.addAll(new KeptColliders(in, this).parked()));
     return colliders;
   }
 
@@ -326,23 +342,7 @@ final class TableRow extends SqliteRow {
     if (image().tombstone() || !hasUniqueIndexes()) {
       return List.of();
     }
-    List<RowImage> colliders = new ArrayList<>();
-    open.run(
-        "compare with shadowed rows",
-        () -> {
-          Map<RowKey, RowImage> hidden = in.kept().hidden().of(table.schema().name());
-          for (RowKey other : in.hidden(table, hidden).candidates(image(), hidden)) {
-            RowImage there = hidden.get(other);
-            if (there != null && collidesWith(there)) {
-              colliders.add(there);
-            }
-          }
-        });
-    return colliders;
-  }
-
-  private boolean collidesWith(RowImage other) throws SQLException {
-    return !key().equals(of(in, table, other).key()) && table.unique().collide(image(), other);
+    return open.get("compare with shadowed rows", new KeptColliders(in, this)::hidden);
   }
 
   @Override
@@ -350,11 +350,12 @@ final class TableRow extends SqliteRow {
     // What a row hides comes back when that one gets another key.
     boolean tooMany =
         hasUniqueIndexes()
-            && !table.schema().movable()
             && open.get(
-                    "count shadowed rows",
-                    () -> in.kept().hidden().of(table.schema().name()).size())
-                >= MOST_HIDDEN_COMPARED;
+                "count shadowed rows",
+                () ->
+                    !in.side().contested().mayMove(table, image())
+                        && in.kept().hidden().of(table.schema().name()).size()
+                            >= MOST_HIDDEN_COMPARED);
     if (tooMany) {
       unhide(); // not known is always right: the others tell what they know
     } else {

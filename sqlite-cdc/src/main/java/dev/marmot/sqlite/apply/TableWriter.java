@@ -26,10 +26,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes rows of one table, each by its key. Confined to the applier thread. */
 public final class TableWriter implements AutoCloseable {
+  /**
+   * Triggers for exactly these see no update, so rows are replaced
+   * (docs/internals/sqlite.md#search-indexes).
+   */
+  private static final Set<Event> REPLACEMENT = Set.of(Event.INSERT, Event.DELETE);
+
   private final Connection connection;
   private final TableSchema schema;
   private final TableShape shape;
@@ -43,6 +50,13 @@ public final class TableWriter implements AutoCloseable {
   private final CastQuery insertWithRowid;
   private final CastQuery move;
   private final boolean replaces;
+
+  /**
+   * Whether a row gets another key by DELETE and INSERT: a trigger for updates may name other
+   * columns only.
+   */
+  private final boolean reindexes;
+
   private final boolean writtenLast;
   private final int together;
   private final TriggerSuspension triggers;
@@ -70,7 +84,8 @@ public final class TableWriter implements AutoCloseable {
     this.delete = new CastQuery(connection, p -> RowSql.delete(schema, p));
     this.insertWithRowid = new CastQuery(connection, p -> RowSql.insertWithRowid(schema, p));
     this.move = new CastQuery(connection, p -> RowSql.move(schema, p));
-    this.replaces = replaces(schema.userTriggers());
+    this.replaces = indexEvents(schema).equals(REPLACEMENT);
+    this.reindexes = indexEvents(schema).containsAll(REPLACEMENT);
     this.writtenLast = schema.readsOthers();
     this.triggers = triggers;
     this.documents = DocumentHashes.of(connection, schema);
@@ -88,18 +103,12 @@ public final class TableWriter implements AutoCloseable {
     }
   }
 
-  /**
-   * Whether a row must be replaced by DELETE and INSERT: triggers that keep a search index see no
-   * update when they are only made for those two (docs/internals/sqlite.md#search-indexes). Where
-   * there is but one of them, a replacement would do to the index what no update of the application
-   * does.
-   */
-  private static boolean replaces(List<UserTrigger> triggers) {
-    return triggers.stream()
+  /** What fires the triggers that keep a search index. */
+  private static Set<Event> indexEvents(TableSchema table) {
+    return table.userTriggers().stream()
         .filter(UserTrigger::runsOnReplicas)
         .map(UserTrigger::event)
-        .collect(Collectors.toSet())
-        .equals(Set.of(Event.INSERT, Event.DELETE));
+        .collect(Collectors.toSet());
   }
 
   public TableSchema schema() {
@@ -161,16 +170,14 @@ public final class TableWriter implements AutoCloseable {
     var unused = update(delete, key);
   }
 
-  /** Gives a row another rowid, which is its key; nothing is stored under it. */
-  public void move(long from, long to) throws SQLException {
-    List<SqliteValue> old = List.of(new SqliteValue.Int(from));
-    SqliteValue next = new SqliteValue.Int(to);
-    StoredRow row = replaces ? find(old) : null;
+  /** Gives a row another key, under which nothing is stored. */
+  public void move(List<SqliteValue> from, List<SqliteValue> to) throws SQLException {
+    StoredRow row = reindexes ? find(from) : null;
     if (row != null && row.whole()) {
-      delete(old);
-      var unused = update(insertWithRowid, full(List.of(next), row.values(), row));
+      delete(from);
+      var unused = update(insertWithRowid, full(to, row.values(), row));
     } else {
-      var unused = update(move, List.of(old.get(0), next));
+      var unused = update(move, Stream.concat(from.stream(), to.stream()).toList());
     }
   }
 
@@ -180,7 +187,7 @@ public final class TableWriter implements AutoCloseable {
    * @param held in the order of {@link #references}
    */
   void refer(List<SqliteValue> key, List<SqliteValue> held) throws SQLException {
-    StoredRow row = replaces ? find(key) : null;
+    StoredRow row = reindexes ? find(key) : null;
     if (row != null && row.whole()) {
       delete(key);
       List<SqliteValue> values = new ArrayList<>(row.values());

@@ -61,12 +61,16 @@ public final class TriggerSuspension {
 
   /** Drops the triggers of the table that must not run here, once per transaction. */
   public void suspend(TableSchema table) throws SQLException {
-    if (table.userTriggers().isEmpty()
-        || table.userTriggers().stream().allMatch(UserTrigger::runsOnReplicas)
-        || !tables.add(table.name())) {
+    suspend(table.name(), table.userTriggers());
+  }
+
+  void suspend(String table, List<UserTrigger> triggers) throws SQLException {
+    if (triggers.isEmpty()
+        || triggers.stream().allMatch(UserTrigger::runsOnReplicas)
+        || !tables.add(table)) {
       return;
     }
-    for (UserTrigger trigger : table.userTriggers()) {
+    for (UserTrigger trigger : triggers) {
       if (!trigger.runsOnReplicas()) {
         drop(trigger);
       }

@@ -15,7 +15,6 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
-import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -66,6 +65,7 @@ public final class WriteSide implements AutoCloseable {
   private long lockedNanos;
 
   private @Nullable RowWatcher watcher;
+  private @Nullable ContestedKeys contested;
   private @Nullable MigrationState migration;
 
   private WriteSide(
@@ -108,7 +108,13 @@ public final class WriteSide implements AutoCloseable {
             "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2"
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
     this.setBack = new SetBackCheck(connection, memory);
-    this.keys = new ReservedKeys(connection, tracker, options, memory.state());
+    this.keys =
+        new ReservedKeys(
+            connection,
+            tracker,
+            options,
+            memory.state(),
+            new BlockMaintenance(connection, tracker, hooks.blocks(), again, memory::state));
   }
 
   public static WriteSide open(
@@ -190,6 +196,13 @@ public final class WriteSide implements AutoCloseable {
     return new PendingResends(this, applied);
   }
 
+  public ContestedKeys contested() {
+    if (contested == null) {
+      contested = new ContestedKeys(this, applied, newest);
+    }
+    return contested;
+  }
+
   public ReservedKeys keys() {
     return keys;
   }
@@ -262,6 +275,7 @@ public final class WriteSide implements AutoCloseable {
     } else {
       pending.readTail(tracker.changeLog(), tracker.tables(), applied);
     }
+    contested = null;
     kept.begin();
     keys.observe();
   }
@@ -341,26 +355,11 @@ public final class WriteSide implements AutoCloseable {
     return lockedNanos;
   }
 
-  /**
-   * What is pending of a row is so under its new key, which is its rowid.
-   *
-   * @param covered the log is not read any more up to this row
-   */
-  public void moveKey(long id, long from, long to, long covered) throws SQLException {
-    byte[] old = CanonicalKey.ofRowid(from);
-    OptionalLong seq = pending.newestSeq(id, old);
-    if (seq.isPresent()) {
-      pending.move(id, old, CanonicalKey.ofRowid(to));
-      if (seq.getAsLong() > covered) {
-        ChangeLog.move(connection, id, from, to, covered);
-      }
-    }
-  }
-
   /** The application's newest row of the log stays, so that its number is never given again. */
   void trimChangeLog(long maxSeq) throws SQLException {
     trimLog.bind(1, maxSeq).bind(2, newest).update();
     pending.trimmed(maxSeq);
+    contested = null;
   }
 
   public void maxPages(int pages) throws SQLException {

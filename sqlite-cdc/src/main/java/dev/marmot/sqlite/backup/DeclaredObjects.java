@@ -3,6 +3,7 @@ package dev.marmot.sqlite.backup;
 import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.LockTables;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -76,7 +77,7 @@ record DeclaredObjects(
                 && !shadows.contains(table)) {
               groups
                   .computeIfAbsent(Sql.fold(table), name -> new ArrayList<>())
-                  .add(new Declared(row.text(0), row.text(1), row.text(2)));
+                  .add(new Declared(row.text(0), row.text(1), Autoincrement.unmarked(row.text(2))));
             }
           });
     }

@@ -8,7 +8,6 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
-import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
@@ -16,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -168,13 +168,34 @@ public final class ChangeLog implements AutoCloseable {
                 + "=?4")) {
       move.bind(1, to).bind(2, after).bind(3, from).bind(4, table).update();
     }
+  }
+
+  /** A row that is too large to be sent has another key; both are canonical. */
+  public static void moveHeldBack(Connection connection, long table, byte[] from, byte[] to)
+      throws SQLException {
     try (Query heldBack =
         new Query(connection, "UPDATE main.__marmot_held_back SET k=?1 WHERE tbl=?2 AND k=?3")) {
-      heldBack
-          .bind(1, CanonicalKey.ofRowid(to))
-          .bind(2, table)
-          .bind(3, CanonicalKey.ofRowid(from))
-          .update();
+      heldBack.bind(1, to).bind(2, table).bind(3, from).update();
+    }
+  }
+
+  /** Has rows of the log, by their numbers, name other keys. */
+  public static void rekey(Connection connection, Map<Long, List<SqliteValue>> keys, int arity)
+      throws SQLException {
+    try (CastQuery update =
+        new CastQuery(
+            connection,
+            p ->
+                IntStream.range(0, arity)
+                    .mapToObj(i -> "k" + i + "=" + p.at(i + 2))
+                    .collect(
+                        Collectors.joining(
+                            ",", "UPDATE main.__marmot_change_log SET ", " WHERE seq=?1")))) {
+      for (Map.Entry<Long, List<SqliteValue>> row : keys.entrySet()) {
+        List<SqliteValue> values = new ArrayList<>(row.getValue());
+        values.add(0, new SqliteValue.Int(row.getKey()));
+        update.bind(values).update();
+      }
     }
   }
 

@@ -20,10 +20,10 @@ import java.util.function.IntSupplier;
  * @param clock tells the time that held rows and conflicts bear
  * @param staging directory in which snapshots are made; empty is the directory of the file
  * @param maxRowBytes rows with more bytes of values are not sent, and never read whole
- * @param keysOf the node whose own keys SQLite is to choose (docs/concepts/keys.md#autoincrement);
+ * @param keysOf the node whose own keys SQLite is to choose (docs/concepts/keys.md#key-blocks);
  *     empty leaves the choice to SQLite
  * @param keepBoth whether of two rows that were inserted under one INTEGER PRIMARY KEY, which
- *     SQLite chose, the later one gets another (docs/concepts/keys.md#keeping-both)
+ *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
  * @param schema how changes of the schema replicate; empty: they are made on each node by hand
  */
 public record StoreOptions(

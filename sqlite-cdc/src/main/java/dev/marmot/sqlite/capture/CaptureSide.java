@@ -26,7 +26,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -249,7 +248,7 @@ public final class CaptureSide implements AutoCloseable {
       RowImage image = changed.table().image(changed, large > 0 ? null : row, hash, over);
       bytes += Slicer.rawBytes(image);
       if (cost >= most || (bytes > limits.bytes() && !rows.isEmpty())) {
-        addGone(rows, tail, maxSeq, kept);
+        new PartEnd(tracker, keptAway, tail.changed, maxSeq, kept).addTo(rows, tail.newest);
         return Optional.of(changes(rows, maxSeq, state, false, kept));
       }
       rows.add(image);
@@ -263,38 +262,6 @@ public final class CaptureSide implements AutoCloseable {
     }
     CapturedChanges changes = changes(rows, tail.newest, state, tail.complete, kept);
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
-  }
-
-  /**
-   * A part of the changes covers the log up to a row. Where an old row was gone by then, and a new
-   * one has its key since, it says so: the next part begins with the new row, as if there had never
-   * been another.
-   */
-  private void addGone(List<RowImage> rows, Tail tail, long maxSeq, boolean kept)
-      throws SQLException {
-    Map<RowKey, Changed> over = new HashMap<>();
-    tail.changed.forEach(
-        (key, changed) -> {
-          if (changed.first() <= maxSeq && changed.seq() > maxSeq && !changed.inserted()) {
-            over.put(key, changed);
-          }
-        });
-    tracker
-        .changeLog()
-        .tail(
-            maxSeq,
-            (seq, id, row) -> {
-              CaptureTable table = tracker.tables().withId(id);
-              if (table != null && !tracker.changeLog().largeKey(row)) {
-                RowKey key = table.rowKey(tracker.changeLog().key(row, table.keyArity()));
-                Changed changed = over.remove(key);
-                if (changed != null && ChangeLog.cause(row).inserted()) {
-                  long hash = table.keyHash(key);
-                  rows.add(table.image(changed, null, hash, kept && keptAway.from(key, hash)));
-                }
-              }
-              return !over.isEmpty() && seq < tail.newest;
-            });
   }
 
   private static HeldBack.Entry heldBack(RowKey key, Changed changed, long bytes) {

@@ -7,6 +7,8 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.document.DocumentHashes;
+import dev.marmot.sqlite.keys.BlockRule;
+import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -24,6 +26,7 @@ final class CaptureTable implements AutoCloseable {
   private final CanonicalKey keys;
   private final RowReader reader;
   private final int cost;
+  private final Optional<BlockRule> blocks;
   private final Optional<DocumentHashes> documents;
 
   CaptureTable(Connection connection, TableSchema schema, String encoding, long maxRowBytes)
@@ -32,6 +35,10 @@ final class CaptureTable implements AutoCloseable {
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
     this.reader = new RowReader(connection, schema, maxRowBytes);
+    this.blocks =
+        schema.numbering() == TableSchema.Numbering.BLOCKS
+            ? BlockTable.ruleOf(connection, schema.id())
+            : Optional.empty();
     this.cost = 1 + indexes(connection, schema.name());
     this.documents = DocumentHashes.of(connection, schema);
   }
@@ -89,8 +96,10 @@ final class CaptureTable implements AutoCloseable {
    */
   RowImage image(Changed changed, @Nullable StoredRow row, long hash, boolean over) {
     boolean movable = changed.movable;
+    RowImage.KeyOwnership ownership = ownership(changed);
     return row == null
-        ? new RowImage(shape, changed.key, List.of(), true, over, hash, false, false, movable)
+        ? new RowImage(
+            shape, changed.key, List.of(), true, over, hash, false, false, movable, ownership)
         : new RowImage(
             shape,
             row.key(),
@@ -100,7 +109,24 @@ final class CaptureTable implements AutoCloseable {
             hash,
             changed.inserted,
             changed.resent,
-            movable);
+            movable,
+            ownership);
+  }
+
+  private RowImage.KeyOwnership ownership(Changed changed) {
+    if (blocks.isEmpty()
+        || !changed.inserted
+        || !(changed.key.get(0) instanceof SqliteValue.Int key)) {
+      return RowImage.KeyOwnership.NONE;
+    }
+    return blocks.get().owns(key.value())
+        ? RowImage.KeyOwnership.OWN
+        : RowImage.KeyOwnership.FOREIGN;
+  }
+
+  /** Whether rows must not leave the node before a row of this table whose key they may hold. */
+  boolean goesFirst(Changed changed) {
+    return changed.movable && blocks.isPresent();
   }
 
   @Override

@@ -102,6 +102,7 @@ final class RowDecoder {
     boolean inserted = false;
     boolean resent = false;
     boolean movable = false;
+    RowImage.KeyOwnership ownership = RowImage.KeyOwnership.NONE;
     key.clear();
     values.clear();
     int outer = in.pushLimit(in.readRawVarint32());
@@ -115,6 +116,10 @@ final class RowDecoder {
         case (Row.INSERTED_FIELD_NUMBER << 3) | VARINT -> inserted = in.readBool();
         case (Row.RESENT_FIELD_NUMBER << 3) | VARINT -> resent = in.readBool();
         case (Row.MOVABLE_FIELD_NUMBER << 3) | VARINT -> movable = in.readBool();
+        case (Row.OWN_BLOCK_FIELD_NUMBER << 3) | VARINT ->
+            ownership = in.readBool() ? RowImage.KeyOwnership.OWN : ownership;
+        case (Row.FOREIGN_BLOCK_FIELD_NUMBER << 3) | VARINT ->
+            ownership = in.readBool() ? RowImage.KeyOwnership.FOREIGN : ownership;
         default -> skip(in, tag);
       }
     }
@@ -122,7 +127,16 @@ final class RowDecoder {
     checkFits(shape, tombstone);
     valuesRead += key.size() + values.size();
     return new RowImage(
-        shape, copy(key), copy(values), tombstone, over, keyHash, inserted, resent, movable);
+        shape,
+        copy(key),
+        copy(values),
+        tombstone,
+        over,
+        keyHash,
+        inserted,
+        resent,
+        movable,
+        ownership);
   }
 
   /** Most keys are one value, which needs no array. */

@@ -40,7 +40,8 @@ final class RowEncoder {
         + (row.keyHash() == 0 ? 0 : TAG_BYTES + Long.BYTES)
         + size(row.inserted())
         + size(row.resent())
-        + size(row.movable());
+        + size(row.movable())
+        + size(row.ownership() != RowImage.KeyOwnership.NONE);
   }
 
   private static long size(List<SqliteValue> values) {
@@ -79,6 +80,8 @@ final class RowEncoder {
     write(out, Row.INSERTED_FIELD_NUMBER, row.inserted());
     write(out, Row.RESENT_FIELD_NUMBER, row.resent());
     write(out, Row.MOVABLE_FIELD_NUMBER, row.movable());
+    write(out, Row.OWN_BLOCK_FIELD_NUMBER, row.ownership() == RowImage.KeyOwnership.OWN);
+    write(out, Row.FOREIGN_BLOCK_FIELD_NUMBER, row.ownership() == RowImage.KeyOwnership.FOREIGN);
   }
 
   private static void write(CodedOutputStream out, int number, List<SqliteValue> values)

@@ -74,8 +74,7 @@ public final class Doctor {
         return new Report(check.facts(), List.of(), findings.worstFirst());
       }
       check.leftovers();
-      boolean keepBoth = true; // so the schema says for which tables the option could be chosen
-      DatabaseSchema schema = new SchemaReader(excluded, keepBoth).read(connection);
+      DatabaseSchema schema = new SchemaReader(excluded).read(connection);
       new TableCheck(connection, schema, findings).run();
       ToolCheck.run(connection, schema, findings);
       if (schema.all().isEmpty()) {

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.doctor;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.schema.Soundness;
+import dev.marmot.sqlite.schema.Sql;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -146,9 +147,11 @@ final class FileCheck {
     List<String> old =
         texts(
             "SELECT name FROM main.sqlite_schema WHERE type IN ('table','trigger')"
-                + " AND name GLOB '__marmot__*' AND name<>'"
+                + " AND name GLOB '__marmot__*' AND tbl_name NOT IN ('"
                 + HashTable.NAME
-                + "' ORDER BY name LIMIT 5");
+                + "','"
+                + Sql.KEY_BLOCKS
+                + "') ORDER BY name LIMIT 5");
     if (!old.isEmpty()) {
       findings.problem(
           FILE,

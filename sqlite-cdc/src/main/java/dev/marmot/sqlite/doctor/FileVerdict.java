@@ -19,12 +19,13 @@ import java.util.stream.Collectors;
  */
 public record FileVerdict(boolean singleWriter, List<String> options, List<String> lines) {
   static final int MOST_LINES = 10;
+  static final String KEY_BLOCKS = "--key-blocks all";
   private static final int MOST_NAMES = 4;
 
   private static final Map<Topic, String> LOSSES =
       Map.of(
           Topic.COLLIDING_KEY,
-          "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost; declare it AUTOINCREMENT",
+          "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost",
           Topic.DOCUMENTS,
           "concurrent inserts get the same rowid unless the application gives distinct ones; a row is lost",
           Topic.NUMBERED,
@@ -57,7 +58,9 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     List<Finding> losses =
         report.findings().stream().filter(f -> LOSSES.containsKey(f.topic())).toList();
     List<String> options =
-        about(report, Topic.AUTOINCREMENT).isEmpty() ? List.of() : List.of("--key-reserve 2048");
+        about(report, Topic.AUTOINCREMENT).isEmpty() && about(report, Topic.COLLIDING_KEY).isEmpty()
+            ? List.of()
+            : List.of(KEY_BLOCKS);
     List<Line> lines = new ArrayList<>();
     lines.add(essential(headline(file, report)));
     List<FindingGroup> groups = FindingGroup.of(report.findings());
@@ -124,7 +127,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
   private static List<Line> settings(List<String> options) {
     List<Line> lines = new ArrayList<>();
     if (!options.isEmpty()) {
-      String text = "Set on all nodes: %s, if the application accepts keys above 2^31.";
+      String text =
+          "Set on one node once all are upgraded: %s, so that concurrent inserts keep their keys.";
       lines.add(new Line(Rank.OPTION, text.formatted(String.join(" ", options)), 0));
     }
     lines.add(

@@ -2,8 +2,10 @@ package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.doctor.Report.Topic;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -99,31 +101,9 @@ final class TableCheck {
           "it declares no primary key: rows that nodes insert at the same time all stay, and some"
               + " of them get another rowid. Against VACUUM, which would renumber the rows, Marmot"
               + " adds an empty index, which `sqlite-utils transform` asks you to drop first",
-          "do not store its rowids, or declare a key; see docs/concepts/keys.md#no-declared-key");
-    } else if (autoincrement.contains(table.name())) {
-      findings.note(
-          Topic.AUTOINCREMENT,
-          subject,
-          "its AUTOINCREMENT keys come from a separate range on each node; they have gaps",
-          "see docs/concepts/keys.md#autoincrement");
+          "do not store its rowids, or declare a key; see docs/concepts/keys.md");
     } else if (table.keyKind() == KeyKind.ROWID_ALIAS && countsUp(table)) {
-      findings.warning(
-          Topic.COLLIDING_KEY,
-          subject,
-          "its INTEGER PRIMARY KEY is chosen as the largest plus one: nodes that insert at the same"
-              + " time choose the same key, and one of the two rows goes to the conflict log"
-              + (table.movable()
-                  ? ""
-                  : "; --inserted-twice keep-both does not change that, since the key is used"
-                      + " where it cannot be changed: in the key of other rows, in a table that"
-                      + " does not replicate, or as text"),
-          (table.movable()
-                  ? "start all nodes with --inserted-twice keep-both, which gives the later row"
-                      + " another key, or "
-                  : "")
-              + "declare it AUTOINCREMENT, let SQLite choose keys at random, or insert into this"
-              + " table on one node only"
-              + KEYS);
+      countedKey(subject, autoincrement.contains(table.name()));
     } else {
       findings.note(
           subject,
@@ -134,6 +114,28 @@ final class TableCheck {
       nullKeys(table, subject);
     }
     largeRows(table, subject);
+  }
+
+  private void countedKey(String subject, boolean declared) throws SQLException {
+    String advice = "upgrade all nodes, then start one with " + FileVerdict.KEY_BLOCKS + KEYS;
+    if (!OwnTable.STATE.exists(connection) || KeyPolicy.isForAll(connection)) {
+      findings.note(
+          subject,
+          "with several writers its keys come from separate blocks on each node; they have gaps",
+          "use 64-bit integers in the application" + KEYS);
+    } else if (declared) {
+      findings.note(
+          Topic.AUTOINCREMENT,
+          subject,
+          "its AUTOINCREMENT keys can collide while Marmot is stopped",
+          advice);
+    } else {
+      findings.warning(
+          Topic.COLLIDING_KEY,
+          subject,
+          "its INTEGER PRIMARY KEY is chosen as the largest plus one: nodes that insert at the same time choose the same key, and one of the two rows goes to the conflict log",
+          advice);
+    }
   }
 
   /**

@@ -3,6 +3,8 @@ package dev.marmot.sqlite.hooks;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.keys.AddedAutoincrement;
+import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
@@ -86,6 +88,8 @@ public final class Cleanup {
 
   private static int removeAll(Connection connection) throws SQLException {
     SequenceTable.putBack(connection);
+    boolean hadBlocks = BlockTable.exists(connection);
+    KeyBlocks.remove(connection);
     List<String> drops = new ArrayList<>();
     try (Statement statement = connection.createStatement();
         ResultSet rows =
@@ -105,6 +109,9 @@ public final class Cleanup {
     }
     for (String drop : drops) {
       Statements.execute(connection, drop);
+    }
+    if (hadBlocks) {
+      AddedAutoincrement.dropUnusedCounters(connection);
     }
     Statements.execute(connection, "COMMIT");
     return drops.size();

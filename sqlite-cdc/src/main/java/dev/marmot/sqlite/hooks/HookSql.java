@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.hooks;
 
+import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
@@ -85,8 +86,12 @@ public final class HookSql {
   }
 
   private void keyHooks() {
-    String inserted = table.movable() ? numberOfInserted() : String.valueOf(-table.id());
-    trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
+    if (table.numbering() == TableSchema.Numbering.BLOCKS) {
+      blockHooks();
+    } else {
+      String inserted = table.movable() ? numberOfInserted() : String.valueOf(-table.id());
+      trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
+    }
     String moved =
         "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s WHERE %s"
             .formatted(LOG, columns, MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
@@ -115,6 +120,29 @@ public final class HookSql {
             "INSERT INTO " + NOTE + "(tbl,k0) VALUES(" + mark + "," + rowid + ")"));
     return "(SELECT CASE WHEN EXISTS(SELECT 1 FROM %s WHERE tbl=%d AND k0=%s) THEN %d ELSE %d END)"
         .formatted(NOTE, mark, rowid, given, chosen);
+  }
+
+  /**
+   * Before an insert the key is -1 unless the application supplies it. The {@link BlockTable} does
+   * the rest.
+   */
+  private void blockHooks() {
+    String rowid = "NEW." + key.get(0).sql();
+    String peek = table.uniqueIndexes().isEmpty() ? "" : ",peek=0";
+    trigger(
+        "x",
+        "BEFORE INSERT",
+        ALWAYS,
+        List.of(
+            "UPDATE %s SET given=%s%s WHERE tbl=%d"
+                .formatted(BlockTable.NAME, rowid, peek, table.id())));
+    String number =
+        "-%2$d-%3$d*EXISTS(SELECT 1 FROM %1$s WHERE tbl=%2$d AND given=-1)"
+            .formatted(BlockTable.NAME, table.id(), NUMBERED);
+    String used =
+        "UPDATE %1$s SET used=%2$s WHERE tbl=%3$d AND due<=%2$s"
+            .formatted(BlockTable.NAME, rowid, table.id());
+    trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(number, "NEW."), used));
   }
 
   /** VACUUM renumbers the rows of a key-less table unless it has an index; an empty one will do. */

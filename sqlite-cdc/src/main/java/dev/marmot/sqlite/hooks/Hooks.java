@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Brings the hooks of a file in step with its schema. Thread-safe; the connection is its caller's.
@@ -41,6 +42,7 @@ public final class Hooks {
   private final SchemaReader reader;
   private final Moment first;
   private final Gaps gaps;
+  private final KeyBlocks blocks;
   private final Map<TableSchema, Map<String, String>> texts = new ConcurrentHashMap<>();
 
   public Hooks(SchemaReader reader) {
@@ -52,6 +54,12 @@ public final class Hooks {
    *     is unlogged, every later one is logged. Perhaps told again, when that install was undone
    */
   public Hooks(SchemaReader reader, Moment first, Gaps gaps) {
+    this(reader, first, gaps, KeyBlocks.UNCHANGED);
+  }
+
+  /** The same for a node's own file. */
+  public Hooks(SchemaReader reader, Moment first, Gaps gaps, KeyBlocks blocks) {
+    this.blocks = blocks;
     this.reader = reader;
     this.first = first;
     this.gaps = gaps;
@@ -94,7 +102,9 @@ public final class Hooks {
     run.execute("BEGIN IMMEDIATE");
     boolean done = false;
     try {
-      Installed installed = run.install(seqFloor);
+      Installed installed =
+          run.install(
+              seqFloor, replicating ? KeyBlocks.Cause.APPLICATION : KeyBlocks.Cause.FIRST_START);
       if (installed.changed() && !replicating) {
         first.reached();
       }
@@ -134,7 +144,16 @@ public final class Hooks {
    *     they keep them, and with them what is in the change log
    */
   public Installed renew(Connection connection, Map<String, Long> numbers) throws SQLException {
-    return new Run(connection, false, numbers).install(0);
+    return new Run(connection, false, numbers).install(0, KeyBlocks.Cause.REPLICATION);
+  }
+
+  /** The same after the application changed the schema. */
+  public Installed adopt(Connection connection) throws SQLException {
+    return new Run(connection, false, Map.of()).install(0, KeyBlocks.Cause.APPLICATION);
+  }
+
+  public KeyBlocks blocks() {
+    return blocks;
   }
 
   /**
@@ -150,7 +169,8 @@ public final class Hooks {
     return HookTables.keyColumns(connection) >= widest
         && folded(schema).containsAll(census.tables())
         && schema.tables().values().stream()
-            .allMatch(t -> t.id() > 0 && census.matches(t.name(), text(t)));
+            .allMatch(t -> t.id() > 0 && census.matches(t.name(), text(t)))
+        && blocks.current(connection, schema);
   }
 
   /** The texts of a table's hooks; most tables are as they were when they were last asked for. */
@@ -199,7 +219,7 @@ public final class Hooks {
       this.replicating = replicating;
     }
 
-    Installed install(long seqFloor) throws SQLException {
+    Installed install(long seqFloor, KeyBlocks.Cause cause) throws SQLException {
       DatabaseSchema schema = reader.read(connection);
       texts.keySet().retainAll(Set.copyOf(schema.tables().values()));
       if (current(connection, schema)) {
@@ -213,17 +233,21 @@ public final class Hooks {
             "INSERT INTO %s(seq,mark,tbl) VALUES(%d,%s,%d)"
                 .formatted(HookSql.LOG, seqFloor + 1, HookSql.MARK, NO_TABLE));
       }
-      Census census = Census.read(connection);
       boolean vouched = TriggerMarker.recreated(connection).isEmpty();
-      unhook(census, schema);
-      for (TableSchema table : byName(schema)) {
+      blocks.declare(connection, schema);
+      DatabaseSchema declared = reader.read(connection);
+      Census census = Census.read(connection);
+      unhook(census, declared);
+      for (TableSchema table : byName(declared)) {
         hook(table, census, own, logLost);
       }
       triggers.create(connection);
       if (vouched) {
         TriggerMarker.advance(connection);
       }
-      return new Installed(reader.read(connection), hooked, unhooked, loggedRows, true);
+      DatabaseSchema now = reader.read(connection);
+      blocks.place(connection, schema, now, cause);
+      return new Installed(now, hooked, unhooked, loggedRows, true);
     }
 
     private void unhook(Census census, DatabaseSchema schema) throws SQLException {
@@ -255,12 +279,20 @@ public final class Hooks {
       return number == null ? own.nextId() : number;
     }
 
-    /** Whether the hooks log every change; those of the other --inserted-twice do, too. */
+    /** Whether the hooks log every change; those of other options for keys do, too. */
     private boolean logEverything(
         List<String> keyHooks, Map<String, String> have, TableSchema table) {
-      Map<String, String> other = text(table.withKeys(!table.movable(), table.references()));
       return keyHooks.stream()
-          .allMatch(name -> Census.same(have, text(table), name) || Census.same(have, other, name));
+          .allMatch(
+              name ->
+                  Census.same(have, text(table), name)
+                      || Stream.of(TableSchema.Numbering.values())
+                          .anyMatch(
+                              other ->
+                                  Census.same(
+                                      have,
+                                      text(table.withKeys(other, table.references())),
+                                      name)));
     }
 
     /** All triggers are made anew when one of the application's has come behind them. */

@@ -1,7 +1,10 @@
 package dev.marmot.sqlite.install;
 
+import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.KeyReference;
+import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
@@ -10,16 +13,23 @@ import dev.marmot.sqlite.apply.PendingReferences;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The rows of this node that are pending: they stay what they are, and what the snapshot has in
@@ -29,6 +39,9 @@ final class PendingRows {
   private final WriteSide side;
   private final SqliteTransaction transaction;
   private final Differences differences;
+
+  /** Keys that pending rows have left, with their references. */
+  private final List<RowImage> vacated = new ArrayList<>();
 
   PendingRows(WriteSide side, SqliteTransaction transaction, Differences differences) {
     this.side = side;
@@ -64,9 +77,109 @@ final class PendingRows {
    * old ones comes with the others.
    */
   void follow(List<RowMove> moves, long covered) throws SQLException {
-    new PendingReferences(side, moves).follow(unused -> {});
+    PendingReferences references = new PendingReferences(side, moves);
+    references.follow(unused -> {});
     for (RowMove move : moves) {
       follow(move, covered);
+    }
+    for (ApplyTransaction.NewKey row : references.followKeys(covered)) {
+      transaction.row(row.from()).rekey(row.to());
+      vacated.add(row.from());
+    }
+  }
+
+  /**
+   * Stores what the snapshot has under the keys that pending rows have left, unless it came with
+   * the others.
+   */
+  void fillVacated() throws SQLException {
+    for (RowImage left : vacated) {
+      TableSchema schema = differences.snapshotTable(left.table());
+      if (schema == null
+          || transaction.row(left).stored().isPresent()
+          || transaction.row(left).parked().isPresent()) {
+        continue;
+      }
+      try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes())) {
+        StoredRow found = reader.find(left.key());
+        if (found != null) {
+          SnapshotRows.requireWhole(
+              found, schema, side.maxRowBytes(), "a row that waits to be sent had its key");
+          store(transaction.row(found.image(schema.shape(), left.keyHash())));
+        }
+      }
+    }
+  }
+
+  private static void store(ReplicaRow row) {
+    if (!row.colliders().isEmpty()) {
+      row.park(0);
+    } else if (row.write() instanceof ApplyTransaction.WriteResult.Refused refused) {
+      row.hold(0, refused.reason());
+    }
+  }
+
+  /** Parks the snapshot's rows that hold a {@linkplain ContestedKeys contested} key. */
+  void keepOutChildren(TableDifference difference, TableWriter table) throws SQLException {
+    TableSchema theirs = difference.snapshot();
+    List<String> key = RowReader.keyNames(theirs);
+    for (TableSchema.Reference reference : theirs.references()) {
+      Set<Long> contested = contested(reference.table());
+      if (contested.isEmpty()) {
+        continue;
+      }
+      String sql =
+          Stream.concat(Stream.of(reference.column()), key.stream())
+              .map(Sql::quote)
+              .collect(
+                  Collectors.joining(",", "SELECT ", " FROM main." + Sql.quote(theirs.name())));
+      try (Query rows = new Query(differences.reading(), sql);
+          RowReader reader = new RowReader(differences.reading(), theirs, side.maxRowBytes())) {
+        rows.forEach(
+            row -> {
+              OptionalLong held = KeyReference.keyIn(row.values(0, 1).get(0));
+              StoredRow child =
+                  held.isPresent() && contested.contains(held.getAsLong())
+                      ? reader.find(row.values(1, key.size()))
+                      : null;
+              if (child != null) {
+                keepOut(child, difference, table, true);
+              }
+            });
+      }
+    }
+  }
+
+  private Set<Long> contested(String name) throws SQLException {
+    Set<Long> keys = new HashSet<>();
+    TableWriter table = side.tables().named(name);
+    for (long key :
+        table == null || !side.kept().hidden().any()
+            ? new long[0]
+            : side.contested().chosen(table.schema())) {
+      if (side.contested().contain(name, key)) {
+        keys.add(key);
+      }
+    }
+    return keys;
+  }
+
+  /** Whether a new row of this node has a key that the snapshot has no row for. */
+  boolean isUncontested(RowKey key) throws SQLException {
+    TableWriter table = side.tables().named(key.table());
+    TableSchema theirs = differences.snapshotTable(key.table());
+    if (table == null
+        || theirs == null
+        || table.schema().numbering() != TableSchema.Numbering.BLOCKS) {
+      return false;
+    }
+    List<SqliteValue> values =
+        side.changeLog()
+            .keyAt(side.pending().newestSeq(table.schema().id(), key.canonical()).orElseThrow(), 1);
+    try (RowReader reader = new RowReader(differences.reading(), theirs, side.maxRowBytes())) {
+      return values.get(0) instanceof SqliteValue.Int rowid
+          && side.contested().isChosen(key.table(), rowid.value())
+          && reader.find(values) == null;
     }
   }
 
@@ -76,9 +189,7 @@ final class PendingRows {
     if (table == null || !hasNumber(table.schema()) || !contain(key)) {
       return;
     }
-    side.triggers().suspend(table.schema());
-    table.move(move.from(), move.to());
-    side.moveKey(table.schema().id(), move.from(), move.to(), covered);
+    PendingReferences.renumber(side, table, move.from(), move.to(), covered);
     for (TableDifference difference : differences.tables()) {
       if (difference.live().name().equals(table.schema().name())) {
         difference.noteMissing(move.from());

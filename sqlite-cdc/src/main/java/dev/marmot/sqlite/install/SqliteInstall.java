@@ -177,6 +177,8 @@ public final class SqliteInstall implements InstallTransaction {
           for (TableDifference table : tables) {
             replace(table, park);
           }
+          pending.fillVacated();
+          side.keys().blocks().install(differences.reading());
           documents.noteWritten();
           for (TableSchema table : differences.lacking()) {
             refused.holdAll(table);
@@ -195,6 +197,9 @@ public final class SqliteInstall implements InstallTransaction {
     }
     side.triggers().suspend(table.schema());
     pending.keepOut(difference, table, park);
+    if (park) {
+      pending.keepOutChildren(difference, table);
+    }
     documents.keepReplaced(difference, table);
     difference.apply((key, reason) -> refused.hold(difference, table, key, reason));
   }
@@ -203,7 +208,10 @@ public final class SqliteInstall implements InstallTransaction {
   public boolean mayBeUnseen(PendingKey key, ForgottenRange range) {
     boolean[] unseen = {true};
     transaction.run(
-        "read the writers", () -> unseen[0] = history.mayBeUnseen(key.keyHash(), range));
+        "read the writers",
+        () ->
+            unseen[0] =
+                history.mayBeUnseen(key.keyHash(), range) && !pending.isUncontested(key.key()));
     return unseen[0];
   }
 

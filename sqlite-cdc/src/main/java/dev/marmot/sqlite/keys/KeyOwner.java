@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.keys;
 
 import dev.marmot.sqlite.WriterTerm;
+import dev.marmot.sqlite.schema.TablePatterns;
 import java.util.Set;
 
 /**
@@ -9,11 +10,13 @@ import java.util.Set;
  * @param node its number
  * @param founders the members that the cluster begins with: they take keys before the order log
  *     knows them
- * @param reserve how many keys it always has left in each table: so many rows can be inserted while
- *     Marmot does not run
+ * @param reserve how many keys it always has left in each table: so many rows fit into one
+ *     statement
  * @param awaitsPrimary the first term is going to have a single writer
+ * @param except tables whose keys are left to SQLite
  */
-public record KeyOwner(int node, Set<Integer> founders, int reserve, boolean awaitsPrimary) {
+public record KeyOwner(
+    int node, Set<Integer> founders, int reserve, boolean awaitsPrimary, TablePatterns except) {
   /** The reserve with which keys stay smallest. */
   public static final int LEAST_RESERVE = KeyRuns.SHORTEST / 2;
 
@@ -27,7 +30,7 @@ public record KeyOwner(int node, Set<Integer> founders, int reserve, boolean awa
 
   /** Of a cluster that begins with several writers. */
   public KeyOwner(int node, Set<Integer> founders, int reserve) {
-    this(node, founders, reserve, false);
+    this(node, founders, reserve, false, TablePatterns.NONE);
   }
 
   public KeyOwner {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.keys;
 
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.sql.Connection;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the next key that SQLite will choose for an AUTOINCREMENT table in a run that belongs to
- * this node alone (docs/concepts/keys.md#autoincrement). Confined to the thread of its connection.
+ * this node alone, in a cluster of format 2 or earlier that has not switched to {@link BlockTable}.
+ * Confined to the thread of its connection.
  *
  * <p>SQLite takes the larger of the table's largest key and its number in {@code sqlite_sequence},
  * plus one, and reads both at the start of each INSERT, on every connection
@@ -41,11 +43,14 @@ public final class KeyReservation implements AutoCloseable {
 
   /** Reserves keys in all tables, in the connection's write transaction. */
   public static void once(
-      Connection connection, KeyOwner owner, DatabaseSchema schema, Collection<Integer> members)
+      Connection connection, KeyOwner owner, DatabaseSchema schema, ReplicaState state)
       throws SQLException {
+    if (!owner.reservesIn(state.writers())) {
+      return;
+    }
     try (KeyReservation keys = new KeyReservation(connection, owner)) {
       keys.tables(Autoincrement.tables(connection, schema));
-      keys.members(members);
+      keys.members(state.minEpoch().keySet());
       keys.reserve();
     }
   }

@@ -9,7 +9,45 @@ import java.util.List;
 
 /** Which tables have a key that SQLite chooses by sequence; no pragma tells. Pure functions. */
 public final class Autoincrement {
+  /** What Marmot adds to a table's text. Nobody spells it so, and SQLite ignores the case. */
+  private static final String MARK = " AuToInCrEmEnT";
+
+  private static final int CONFLICT_CLAUSE_TOKENS = 3;
+
   private Autoincrement() {}
+
+  /** The text as the application declared it. */
+  public static String unmarked(String sql) {
+    if (!sql.contains(MARK)) {
+      return sql;
+    }
+    return SqlTokens.of(sql).stream()
+        .filter(token -> token.is("AUTOINCREMENT") && sql.startsWith(MARK, token.start() - 1))
+        .findFirst()
+        .map(token -> sql.substring(0, token.start() - 1) + sql.substring(token.end()))
+        .orElse(sql);
+  }
+
+  /** The text of a table with an INTEGER PRIMARY KEY, with AUTOINCREMENT unless it has that. */
+  public static String marked(String sql) {
+    List<SqlTokens.Token> tokens = SqlTokens.of(sql);
+    if (tokens.stream().anyMatch(token -> token.is("AUTOINCREMENT"))) {
+      return sql;
+    }
+    int at = 0;
+    while (!tokens.get(at).is("PRIMARY")) {
+      at++;
+    }
+    at += 2;
+    if (tokens.get(at).symbol('(')) {
+      at = SqlTokens.afterBrackets(tokens, at) - 1;
+    } else {
+      at += tokens.get(at).is("ASC") ? 1 : 0;
+      at += tokens.get(at).is("ON") ? CONFLICT_CLAUSE_TOKENS : 0;
+    }
+    int end = tokens.get(at - 1).end();
+    return sql.substring(0, end) + MARK + sql.substring(end);
+  }
 
   /** Names as declared. */
   public static List<String> tables(Connection connection) throws SQLException {

@@ -24,6 +24,8 @@ final class Catalog {
   private final Map<String, List<Entry>> definitions = new HashMap<>();
   private final Map<String, Kind> kinds = new HashMap<>();
 
+  private boolean keyBlocks;
+
   private Catalog() {}
 
   static Catalog read(Connection connection) throws SQLException {
@@ -58,6 +60,7 @@ final class Catalog {
   private void add(String type, String table, Entry entry) {
     switch (type) {
       case "table" -> {
+        keyBlocks |= entry.name().equals(Sql.KEY_BLOCKS);
         if (!Sql.isOwn(entry.name()) && !Sql.fold(entry.name()).startsWith("sqlite_")) {
           userTables.add(entry.name());
           define(table, entry);
@@ -157,5 +160,9 @@ final class Catalog {
   /** A table's kind by PRAGMA table_list: table, view, shadow or virtual. */
   private record Kind(String type, boolean withoutRowid) {
     static final Kind TABLE = new Kind("table", false);
+  }
+
+  boolean hasKeyBlocks() {
+    return keyBlocks;
   }
 }

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.schema;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -37,4 +38,14 @@ public record DatabaseSchema(
 
   /** A table that is not replicated. */
   public record RefusedTable(String table, String reason) {}
+
+  /** A table of {@link #tables}, by its name in any case. */
+  public Optional<TableSchema> table(String name) {
+    return Optional.ofNullable(tables.get(name))
+        .or(
+            () ->
+                tables.values().stream()
+                    .filter(table -> Sql.fold(table.name()).equals(Sql.fold(name)))
+                    .findFirst());
+  }
 }

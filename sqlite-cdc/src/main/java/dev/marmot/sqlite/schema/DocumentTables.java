@@ -115,7 +115,7 @@ public final class DocumentTables {
         columns.subList(rtree ? 1 : 0, columns.size()),
         List.of(),
         List.of(),
-        false,
+        TableSchema.Numbering.FIXED,
         List.of(),
         new Ids(identity, columns.stream().map(c -> NameIds.column(identity, c)).toList()),
         Optional.of(name + (rtree ? "_rowid" : "_content")));

@@ -19,12 +19,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Which columns hold keys of other rows, as the tables declare it, whether they replicate or not.
  * Confined to one call.
  */
-final class ForeignKeys {
+public final class ForeignKeys {
   /** Column types that do not keep an integer as it is, unless they say INT, too. */
   private static final Pattern NO_INTEGERS = Pattern.compile("CHAR|CLOB|TEXT|REAL|FLOA|DOUB");
 
@@ -83,39 +84,42 @@ final class ForeignKeys {
   }
 
   /**
-   * Tells each table which of its columns hold an INTEGER PRIMARY KEY that may change, directly or
-   * by way of others that hold it, and whether its own may.
+   * Tells each table which of its columns hold an INTEGER PRIMARY KEY, directly or by way of others
+   * that hold it, and whether its own may change.
    *
    * @param tables that replicate, by name
-   * @param sequences tables whose keys are dealt out: they stay
-   * @param keepBoth whether keys change at all; what columns hold is told in any case
+   * @param sequences tables with AUTOINCREMENT
+   * @param keepBoth whether keys of the other tables change
+   * @param blocks whether the file has key blocks
    */
-  void link(Map<String, TableSchema> tables, Set<String> sequences, boolean keepBoth) {
-    if (parents.isEmpty() && !keepBoth) {
-      return;
-    }
+  void link(
+      Map<String, TableSchema> tables, Set<String> sequences, boolean keepBoth, boolean blocks) {
     Map<Column, String> keys = new HashMap<>();
     for (TableSchema table : tables.values()) {
-      if (table.keyKind() == KeyKind.ROWID_ALIAS && !sequences.contains(table.name())) {
+      if (table.keyKind() == KeyKind.ROWID_ALIAS) {
         keys.put(Column.of(table.name(), table.key().get(0).name()), table.name());
       }
     }
-    Set<Column> fixed = fixed(tables);
-    Set<String> movable = new HashSet<>();
+    Set<Column> fixed = keepBoth ? fixed(tables) : Set.of();
+    Map<String, TableSchema.Numbering> numbering = new HashMap<>();
     keys.forEach(
         (column, table) -> {
-          if (keepBoth && !fixed.contains(column)) {
-            movable.add(table);
+          if (sequences.contains(table)) {
+            numbering.put(
+                table, blocks ? TableSchema.Numbering.BLOCKS : TableSchema.Numbering.FIXED);
+          } else if (keepBoth && !fixed.contains(column)) {
+            numbering.put(table, TableSchema.Numbering.MOVABLE);
           }
         });
     tables.replaceAll(
         (name, table) ->
-            table.withKeys(table.movable() || movable.contains(name), references(table, keys)));
+            table.withKeys(
+                numbering.getOrDefault(name, table.numbering()), references(table, keys)));
   }
 
   /**
-   * What is held where it cannot follow: in a table that does not replicate, in a column that
-   * converts it, or in the key of a row, under which other nodes may have another one.
+   * What is held where nodes of format 2 cannot follow: in a table that does not replicate, in a
+   * column that converts it, or in the key of a row, under which other nodes may have another one.
    */
   private Set<Column> fixed(Map<String, TableSchema> tables) {
     Set<Column> follow = new HashSet<>();
@@ -132,7 +136,10 @@ final class ForeignKeys {
 
   private List<Reference> references(TableSchema table, Map<Column, String> keys) {
     List<Reference> found = new ArrayList<>();
-    for (String column : table.columns()) {
+    for (String column :
+        Stream.concat(
+                table.columns().stream(), table.key().stream().map(TableSchema.KeyColumn::name))
+            .toList()) {
       above(Column.of(table.name(), column)).stream()
           .flatMap(held -> Optional.ofNullable(keys.get(held)).stream())
           .sorted()
@@ -152,5 +159,52 @@ final class ForeignKeys {
       }
     }
     return seen;
+  }
+
+  /**
+   * A column of a table that does not replicate.
+   *
+   * @param parent the table whose INTEGER PRIMARY KEY it holds
+   * @param triggers of its table
+   */
+  public record LocalReference(
+      String table, String column, String parent, List<TableSchema.UserTrigger> triggers) {}
+
+  /** Where tables that do not replicate hold keys of those that do. */
+  public static List<LocalReference> local(Connection connection, DatabaseSchema schema)
+      throws SQLException {
+    Catalog catalog = Catalog.read(connection);
+    ForeignKeys keys = read(connection, catalog);
+    List<LocalReference> found = new ArrayList<>();
+    for (Column column : keys.parents.keySet()) {
+      if (schema.table(column.table()).isEmpty()) {
+        List<TableSchema.UserTrigger> triggers =
+            catalog.userTriggers(column.table()).stream()
+                .map(
+                    it ->
+                        new TableSchema.UserTrigger(
+                            it.name(),
+                            it.sql(),
+                            TableSchema.UserTrigger.Event.UPDATE,
+                            false,
+                            List.of(),
+                            List.of()))
+                .toList();
+        for (Column above : keys.above(column)) {
+          schema
+              .table(above.table())
+              .filter(
+                  parent ->
+                      parent.keyKind() == KeyKind.ROWID_ALIAS
+                          && Sql.fold(parent.key().get(0).name()).equals(above.name()))
+              .ifPresent(
+                  parent ->
+                      found.add(
+                          new LocalReference(
+                              column.table(), column.name(), parent.name(), triggers)));
+        }
+      }
+    }
+    return found;
   }
 }

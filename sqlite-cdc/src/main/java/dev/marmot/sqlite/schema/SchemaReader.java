@@ -48,7 +48,7 @@ public final class SchemaReader {
    * The same, and says which tables keep both of two rows that were inserted under one key.
    *
    * @param keepBoth whether those with an INTEGER PRIMARY KEY do
-   *     (docs/concepts/keys.md#keeping-both)
+   *     (docs/concepts/keys.md#renumbering)
    */
   public SchemaReader(TablePatterns excluded, boolean keepBoth) {
     this.excluded = excluded;
@@ -94,7 +94,8 @@ public final class SchemaReader {
       }
     }
     ForeignKeys.read(connection, catalog)
-        .link(tables, Set.copyOf(Autoincrement.tables(connection)), keepBoth);
+        .link(
+            tables, Set.copyOf(Autoincrement.tables(connection)), keepBoth, catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(catalog.userTables());
     independent.keySet().retainAll(known.keySet());

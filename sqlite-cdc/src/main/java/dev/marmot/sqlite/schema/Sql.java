@@ -21,6 +21,9 @@ public final class Sql {
               Stream.of(OwnTable.values()).map(OwnTable::sqlName))
           .collect(Collectors.toUnmodifiableSet());
 
+  /** The table that a file has while its tables have key blocks. */
+  public static final String KEY_BLOCKS = OWN_PREFIX + "_block";
+
   private static final Pattern HOOK = Pattern.compile("\\d{1,18}_[a-z0-9]+");
 
   /** Tables that are exchanged for others, with their indexes. */

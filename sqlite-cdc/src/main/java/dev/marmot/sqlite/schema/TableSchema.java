@@ -17,8 +17,7 @@ import java.util.Optional;
  * @param columns stored columns outside the key, in table order
  * @param uniqueIndexes secondary UNIQUE indexes (not the key's own)
  * @param userTriggers the application's triggers on this table, in firing order
- * @param movable a row whose key SQLite chose may get another key when it is ordered
- *     (docs/internals/protocol.md#rows-that-move)
+ * @param numbering what becomes of the keys that SQLite chooses
  * @param references columns that hold keys of rows that may get other ones
  * @param ids which table and columns these are, where their names do not tell
  * @param shadow of a virtual table, the ordinary table that has a row for each of its rows
@@ -32,7 +31,7 @@ public record TableSchema(
     List<String> columns,
     List<UniqueIndex> uniqueIndexes,
     List<UserTrigger> userTriggers,
-    boolean movable,
+    Numbering numbering,
     List<Reference> references,
     Ids ids,
     Optional<String> shadow) {
@@ -65,19 +64,34 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        movable,
+        movable ? Numbering.MOVABLE : Numbering.FIXED,
         references,
         Ids.OF_NAMES,
         Optional.empty());
   }
 
   /**
-   * A column outside the key that holds the INTEGER PRIMARY KEY of another row, by a foreign key
-   * that is declared, or by several in a row.
+   * A column that holds the INTEGER PRIMARY KEY of another row, by a foreign key that is declared,
+   * or by several in a row.
    *
    * @param table whose key it is
    */
   public record Reference(String column, String table) {}
+
+  /** What becomes of the keys that SQLite chooses. */
+  public enum Numbering {
+    /** They stay. */
+    FIXED,
+    /** A row may get another one when it is ordered (docs/internals/protocol.md#rows-that-move). */
+    MOVABLE,
+    /** The same, but they come from this node's blocks. */
+    BLOCKS
+  }
+
+  /** Whether a row may get another key. */
+  public boolean movable() {
+    return numbering != Numbering.FIXED;
+  }
 
   /** What identifies a row. */
   public enum KeyKind {
@@ -197,7 +211,7 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        movable,
+        numbering,
         references,
         ids,
         shadow);
@@ -214,7 +228,7 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        movable,
+        numbering,
         references,
         newIds,
         shadow);
@@ -231,7 +245,7 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         triggers,
-        movable,
+        numbering,
         references,
         ids,
         shadow);
@@ -243,7 +257,7 @@ public record TableSchema(
   }
 
   /** The same table with what its keys mean for others, and theirs for it. */
-  public TableSchema withKeys(boolean mayMove, List<Reference> keysOfOthers) {
+  public TableSchema withKeys(Numbering other, List<Reference> keysOfOthers) {
     return new TableSchema(
         id,
         name,
@@ -253,7 +267,7 @@ public record TableSchema(
         columns,
         uniqueIndexes,
         userTriggers,
-        mayMove,
+        other,
         keysOfOthers,
         ids,
         shadow);

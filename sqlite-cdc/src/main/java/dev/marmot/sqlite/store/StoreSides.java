@@ -22,10 +22,12 @@ import dev.marmot.sqlite.ddl.apply.SchemaApplier;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.ddl.capture.MigrationWatch;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.SqliteInstall;
 import dev.marmot.sqlite.kept.ConflictKeys;
@@ -41,6 +43,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -50,6 +53,7 @@ import org.slf4j.LoggerFactory;
 
 /** The connections of a store, each with what is prepared on it, and what they share. */
 record StoreSides(
+    Hooks hooks,
     WriteSide write,
     CaptureSide capture,
     StatusSide status,
@@ -67,7 +71,7 @@ record StoreSides(
    */
   static StoreSides open(DatabaseFile file, StoreOptions options, Hooks.Moment first)
       throws SQLException, IOException {
-    Hooks hooks = new Hooks(options.schemaReader(), first, options.gaps());
+
     List<AutoCloseable> opened = new ArrayList<>();
     try {
       Connection write = connect(file, opened);
@@ -76,6 +80,12 @@ record StoreSides(
       SchemaMemory.markTriggers(write);
       FirstHashes.take(write, options, replicating);
       BookkeepingMemory memory = BookkeepingMemory.load(write, options.clock());
+      Hooks hooks =
+          new Hooks(
+              options.schemaReader(),
+              first,
+              options.gaps(),
+              new KeyBlocks(options.keysOf(), memory::state));
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
       FileWatch watch = FileWatch.open(file.path(), memory);
       opened.add(watch);
@@ -98,7 +108,8 @@ record StoreSides(
       Optional<MigrationWatch> pinned = schema.map(SchemaReplication::capture);
       WalTrim walTrim =
           new WalTrim(write, walFile, () -> pinned.ifPresent(MigrationWatch::movePin));
-      StoreSides sides = new StoreSides(writing, capture, status, memory, watch, schema, walTrim);
+      StoreSides sides =
+          new StoreSides(hooks, writing, capture, status, memory, watch, schema, walTrim);
       opened.clear();
       return sides;
     } finally {
@@ -150,8 +161,9 @@ record StoreSides(
       if (schema.isPresent()) {
         schema.get().capture().committed();
       }
+      renewKeyBlocks();
       walTrim.run();
-    } catch (SQLException e) {
+    } catch (SQLException | SqliteReplicationException e) {
       log.atWarn()
           .setCause(e)
           .log("database file maintenance failed"); // everything is committed all the same
@@ -247,11 +259,41 @@ record StoreSides(
    * @param writing runs first if they are, and may take its time
    */
   boolean keysAreDue(Runnable writing) {
-    if (!write.keys().areDue()) {
+    boolean due = write.keys().areDue();
+    watch.run("install the key blocks", this::renewKeyBlocks);
+    if (!due) {
       return false;
     }
     writing.run();
     return !write.keys().areDeferred();
+  }
+
+  /** Follows a change of the members or the writers. During a migration, its capture does that. */
+  private void renewKeyBlocks() throws SQLException {
+    if (!write.keys().blocks().isStale()) {
+      return;
+    }
+    Connection connection = write.connection();
+    if (!hooks.current(connection, hooks.read(connection).schema())) {
+      if (schema.isEmpty()) {
+        var unused = hooks.install(connection, true, memory.seqFloor());
+      } else if (!schema
+          .get()
+          .apply()
+          .writeOwnTables("install the key blocks", this::renewIfKnown)) {
+        return;
+      }
+    }
+    write.keys().blocks().renewed();
+  }
+
+  private boolean renewIfKnown() throws SQLException {
+    boolean known =
+        Header.read(write.connection()).equals(schema.orElseThrow().capture().known().header());
+    if (known) {
+      var unused = hooks.renew(write.connection(), Map.of());
+    }
+    return known;
   }
 
   OptionalLong heldSchema() {

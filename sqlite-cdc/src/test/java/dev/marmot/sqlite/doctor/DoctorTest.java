@@ -11,6 +11,8 @@ import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.doctor.Report.Level;
 import dev.marmot.sqlite.hooks.Cleanup;
+import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,22 +107,23 @@ class DoctorTest {
   }
 
   @Test
-  void integerPrimaryKey_namesTheOption_whereItHelps() throws SQLException {
-    Report report =
-        examine(
-            file(
-                "CREATE TABLE a(id INTEGER PRIMARY KEY)",
-                "CREATE TABLE b(id INTEGER PRIMARY KEY)",
-                "CREATE TABLE c(b REFERENCES b, n, PRIMARY KEY(b, n))"));
+  void integerPrimaryKey_needsTheSwitch_onlyInAnUpgradedCluster() throws SQLException {
+    Path file = file("CREATE TABLE a(id INTEGER PRIMARY KEY)");
+    assertThat(whats(examine(file), Level.WARNING)).isEmpty();
 
-    assertThat(report.findings())
-        .filteredOn(finding -> finding.advice().contains("start all nodes with --inserted-twice"))
-        .extracting(Report.Finding::subject)
-        .containsExactly("table a");
-    assertThat(whats(report, Level.WARNING))
-        .filteredOn(what -> what.contains("keep-both does not change that"))
+    StoreOptions options = StoreOptions.defaults("n1").withKeysOf(new KeyOwner(1, Set.of(1, 2)));
+    SqliteReplicaStore.open(file, options).close();
+    assertThat(whats(examine(file), Level.WARNING))
         .singleElement()
-        .satisfies(what -> assertThat(what).startsWith("table b: "));
+        .asString()
+        .startsWith("table a: its INTEGER PRIMARY KEY is chosen");
+    assertThat(FileVerdict.of("app.db", examine(file)).options())
+        .containsExactly("--key-blocks all");
+
+    KeyPolicy.setForAll(file);
+    SqliteReplicaStore.open(file, options).close();
+    assertThat(examine(file).findings()).allMatch(finding -> finding.level() == Level.NOTE);
+    assertThat(FileVerdict.of("app.db", examine(file)).options()).isEmpty();
   }
 
   @Test
@@ -194,17 +198,21 @@ class DoctorTest {
             w -> w.startsWith("table hidden: it is not replicated: it declares no primary key"))
         .anyMatch(w -> w.startsWith("table nulls: it is not replicated: rows of it have NULL"));
     assertThat(whats(report, Level.WARNING))
-        .hasSize(5)
+        .hasSize(4)
         .anyMatch(w -> w.startsWith("table own: its rows replicate by rowid"))
         .anyMatch(w -> w.startsWith("file: its encoding is UTF-16le"))
         .anyMatch(w -> w.startsWith("file: rows refer to rows that are missing: child (1)"))
-        .anyMatch(w -> w.startsWith("table chosen: its INTEGER PRIMARY KEY is chosen"))
         .anyMatch(w -> w.startsWith("table doc: its trigger doc_n counts in v: where two nodes"));
     assertThat(whats(report, Level.NOTE))
         .anyMatch(w -> w.startsWith("table nokey: it declares no primary key: rows that nodes"))
         .anyMatch(w -> w.startsWith("table doc: the application chooses its keys: rows that two"))
         .anyMatch(
-            w -> w.startsWith("table auto: its AUTOINCREMENT keys come from a separate range"))
+            w ->
+                w.startsWith("table auto: with several writers its keys come from separate blocks"))
+        .anyMatch(
+            w ->
+                w.startsWith(
+                    "table chosen: with several writers its keys come from separate blocks"))
         .anyMatch(w -> w.startsWith("table gen: where two nodes give its UNIQUE columns the same"))
         .anyMatch(
             w -> w.startsWith("file: it is in journal mode delete; Marmot switches it to WAL"))

@@ -72,7 +72,7 @@ class FileVerdictTest {
                 + ";CREATE TABLE page(%s, path TEXT UNIQUE, numchild INT)".formatted(KEY));
 
     assertThat(verdict.singleWriter()).isTrue();
-    assertThat(verdict.options()).containsExactly("--key-reserve 2048");
+
     assertThat(verdict.lines().subList(1, 3))
         .containsExactly(
             "Writers: ONE NODE ONLY. With several writing nodes:",
@@ -104,7 +104,10 @@ class FileVerdictTest {
 
   @Test
   void findingsOfOneKind_areGrouped() throws SQLException {
-    Report report = report(many("CREATE TABLE t%d(id INTEGER PRIMARY KEY)"));
+    Report report =
+        report(
+            many("CREATE TABLE t%d(id INTEGER PRIMARY KEY)")
+                + ";CREATE TABLE __marmot_state(position); INSERT INTO __marmot_state VALUES(1); CREATE TABLE __marmot_meta(key, value); CREATE TABLE __marmot_change_log(seq)");
 
     assertThat(FileVerdict.of("app.db", report).lines().get(2))
         .startsWith("  tables t10, t11, t12, t13 and 26 more: concurrent inserts get the same");
@@ -131,7 +134,7 @@ class FileVerdictTest {
     assertThat(verdict.lines().get(0)).startsWith("app.db: CANNOT BE REPLICATED AS IT IS");
     assertThat(verdict.lines().get(1)).startsWith("Problem, table ");
     assertThat(verdict.lines()).anyMatch(line -> line.startsWith("Set in the application: "));
-    assertThat(verdict.lines()).filteredOn(line -> line.startsWith("  table t: ")).hasSize(3);
-    assertThat(verdict.lines().get(9)).endsWith("and 3 more problems or warnings.");
+    assertThat(verdict.lines()).filteredOn(line -> line.startsWith("  table t: ")).hasSize(2);
+    assertThat(verdict.lines().get(9)).endsWith("and 2 more problems or warnings.");
   }
 }

@@ -18,7 +18,9 @@ public enum WireFeature {
   DOCUMENTS(3),
 
   /** Terms in the order log, and the calls that elect a primary. */
-  PRIMARY(3);
+  PRIMARY(3),
+  /** Rows from key blocks, whose references an older node would not follow when they move. */
+  KEY_BLOCKS(3);
 
   private final int format;
 

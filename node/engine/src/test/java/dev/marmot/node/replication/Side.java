@@ -145,7 +145,7 @@ public final class Side implements AutoCloseable {
       if (window.start() != start) {
         tx.windowStart(window.start());
       }
-      rules(tx).rejudgeParked();
+      rules(tx).finish();
       tx.position(1, position);
       tx.commit();
     }
@@ -184,7 +184,7 @@ public final class Side implements AutoCloseable {
   /** Tries held rows until there is nothing to do; says whether there was something. */
   public boolean step() {
     boolean any = false;
-    while (retry.step((tx, held) -> rules(tx).retry(held), tx -> rules(tx).rejudgeParked())) {
+    while (retry.step((tx, held) -> rules(tx).retry(held), tx -> rules(tx).finish())) {
       any = true;
     }
     return any;

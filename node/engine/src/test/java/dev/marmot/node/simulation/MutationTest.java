@@ -41,7 +41,8 @@ final class MutationTest {
 
   /** Those of terms are left out in {@code PrimaryTermsTest}. */
   static Stream<Rule> rules() {
-    return Stream.of(Rule.values()).filter(rule -> !Rule.ofTerms().contains(rule));
+    return Stream.of(Rule.values())
+        .filter(rule -> !Rule.ofTerms().contains(rule) && !Rule.ofKeyBlocks().contains(rule));
   }
 
   @ParameterizedTest

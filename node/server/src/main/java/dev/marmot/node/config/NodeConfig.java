@@ -179,8 +179,7 @@ public record NodeConfig(
    * @param maxApply how long applying should hold the write lock at most
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
-   * @param keyBlocks whether AUTOINCREMENT keys are dealt out to the nodes
-   * @param keyReserve how many of them this node always has left
+   * @param keys how integer keys are dealt out to the nodes
    * @param keepBoth whether both of two rows stay that were inserted under one INTEGER PRIMARY KEY
    * @param schema what becomes of schema changes; off on all nodes or on none
    * @param schemaMaxHold how long a schema change of another node may hold the write lock
@@ -197,8 +196,7 @@ public record NodeConfig(
       Duration maxApply,
       Duration applyWait,
       int maxRowBytes,
-      boolean keyBlocks,
-      int keyReserve,
+      KeyConfig keys,
       boolean keepBoth,
       SchemaMode schema,
       Duration schemaMaxHold,

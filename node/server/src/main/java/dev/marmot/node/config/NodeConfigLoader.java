@@ -12,7 +12,6 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -246,9 +245,7 @@ public final class NodeConfigLoader {
         values.millis("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000),
         values.millis("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000),
         values.bytes("max-row-bytes", 1, DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
-        values.read("key-blocks", NodeConfigLoader::onOrOff).orElse(true),
-        values.number(
-            "key-reserve", KeyOwner.LEAST_RESERVE, KeyOwner.LEAST_RESERVE, KeyOwner.MOST_RESERVE),
+        KeyConfig.read(values),
         values.word("inserted-twice", "keep-last", "keep-both").equals(Optional.of("keep-both")),
         values.read("replicate-schema", NodeConfigLoader::schemaMode).orElse(SchemaMode.ON),
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),
@@ -274,13 +271,6 @@ public final class NodeConfigLoader {
       throw new IllegalArgumentException("must be at least 10ms");
     }
     return hold;
-  }
-
-  private static boolean onOrOff(String text) {
-    if (!Booleans.isTrue(text) && !Booleans.isFalse(text)) {
-      throw new IllegalArgumentException("must be on or off");
-    }
-    return Booleans.isTrue(text);
   }
 
   private static SchemaMode schemaMode(String text) {

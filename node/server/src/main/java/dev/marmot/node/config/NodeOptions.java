@@ -257,22 +257,25 @@ public final class NodeOptions {
     value(
         spec,
         "key-blocks",
-        "on|off",
-        "Give each node separate AUTOINCREMENT keys, so that concurrent inserts do not"
-            + " collide; default on. Must match on all nodes.");
+        "on|all|off",
+        "Give each node its own integer keys; default on. In a cluster from before 1.0, on covers only AUTOINCREMENT tables until a node starts with all.");
+    values(
+        spec,
+        "no-key-blocks",
+        "PATTERN,...",
+        "Tables whose keys are left to SQLite. Must match on all nodes.");
     value(
         spec,
         "key-reserve",
         "N",
-        "Rows that an AUTOINCREMENT table can take after Marmot crashes, before keys may"
-            + " collide; default "
+        "Rows that one statement can insert within a key block; default "
             + KeyOwner.LEAST_RESERVE
-            + ". Larger values make keys grow faster.");
+            + ". Keys grow in proportion. Must match on all nodes.");
     value(
         spec,
         "inserted-twice",
         "keep-last|keep-both",
-        "Policy when SQLite assigns the same INTEGER PRIMARY KEY on two nodes. keep-last"
+        "Policy when two nodes choose one key in a table without key blocks. keep-last"
             + " (default) moves the earlier row to the conflict log; keep-both renumbers the"
             + " later row. Must match on all nodes.");
   }

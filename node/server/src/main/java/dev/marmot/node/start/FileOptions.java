@@ -1,6 +1,7 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.ElectionConfig;
+import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.identity.NodeDirectory;
@@ -27,7 +28,10 @@ final class FileOptions {
             .withKeepBoth(replication.keepBoth())
             .withConflictRows(config.retained()::conflictRows)
             .withStaging(directory.snapshots());
-    StoreOptions keyed = replication.keyBlocks() ? plain.withKeysOf(keyOwner(config)) : plain;
+    StoreOptions keyed =
+        replication.keys().blocks() != KeyConfig.Blocks.OFF
+            ? plain.withKeysOf(keyOwner(config))
+            : plain;
     return replication.schema().replicates()
         ? keyed.withSchema(new SchemaPace(SCHEMA_GAP, replication.schemaMaxHold()))
         : keyed;
@@ -42,7 +46,8 @@ final class FileOptions {
     return new KeyOwner(
         config.self().value(),
         members,
-        config.replication().keyReserve(),
-        election.onePrimary() && !election.standbyWrites());
+        config.replication().keys().reserve(),
+        election.onePrimary() && !election.standbyWrites(),
+        config.replication().keys().except());
   }
 }

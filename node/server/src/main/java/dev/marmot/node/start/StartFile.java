@@ -1,11 +1,14 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.Placeholder;
@@ -66,6 +69,9 @@ final class StartFile implements AutoCloseable {
     reading = content;
     boolean known = Adoption.isReplicated(holder);
     VersionPolicy.choose(holder, config.replication().versionDependent());
+    if ((!known && !newcomer && !adopts) || (known && switchesKeys())) {
+      KeyPolicy.setForAll(holder);
+    }
     SqliteReplicaStore store =
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);
     String self = Integer.toString(config.self().value());
@@ -86,6 +92,23 @@ final class StartFile implements AutoCloseable {
       directory.reset(Optional.empty()); // the file is gone, so that only the cluster has rows
     }
     return store;
+  }
+
+  /** Whether the operator switches a cluster of an earlier release to key blocks for all tables. */
+  private boolean switchesKeys() throws IOException {
+    if (config.replication().keys().blocks() != KeyConfig.Blocks.ALL) {
+      return false;
+    }
+    boolean upgraded =
+        directory
+            .identity()
+            .filter(it -> it.getFormat() >= WireFeature.KEY_BLOCKS.format())
+            .isPresent();
+    if (!upgraded) {
+      log.warn(
+          "--key-blocks all has no effect yet; start this node again when `marmot status` shows that all members are upgraded");
+    }
+    return upgraded;
   }
 
   /** What the opened file held when its changes began to be logged. */

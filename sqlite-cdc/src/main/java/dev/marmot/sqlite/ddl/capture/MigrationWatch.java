@@ -27,7 +27,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -319,13 +318,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     if (!isQuiet(Header.read(connection)) || !OwnTable.CHANGE_LOG.exists(connection)) {
       return false;
     }
-    DatabaseSchema schema = hooks.renew(connection, Map.of()).schema();
+    DatabaseSchema schema = hooks.adopt(connection).schema();
     HashTable.createIfMissing(connection, schema);
     // A table that was made anew goes on behind its largest key, which belongs to any node.
-    // Comparing its rows may take long, and the application inserts others meanwhile.
-    if (options.keysOf().filter(owner -> owner.reservesIn(memory.state().writers())).isPresent()) {
-      KeyReservation.once(
-          connection, options.keysOf().get(), schema, memory.state().minEpoch().keySet());
+    if (!hooks.blocks().areForAll(connection) && options.keysOf().isPresent()) {
+      KeyReservation.once(connection, options.keysOf().get(), schema, memory.state());
     }
     return true;
   }

@@ -132,7 +132,7 @@ final class SchemaAdoption {
     }
     Statements.execute(
         connection,
-        "UPDATE %1$s SET tbl=CASE WHEN tbl<0 THEN -%3$d ELSE tbl+(%3$d-%2$d) END WHERE abs(tbl)%%%4$d=%2$d"
+        "UPDATE %1$s SET tbl=CASE WHEN tbl<0 THEN tbl-(%3$d-%2$d) ELSE tbl+(%3$d-%2$d) END WHERE abs(tbl)%%%4$d=%2$d"
             .formatted(LOG, table.former(), number, HookSql.RESENT));
     Statements.execute(
         connection,

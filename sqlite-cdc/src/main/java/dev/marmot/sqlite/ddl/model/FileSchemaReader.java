@@ -3,6 +3,7 @@ package dev.marmot.sqlite.ddl.model;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -102,7 +103,7 @@ public final class FileSchemaReader {
     switch (type) {
       case "table" -> {
         if (table != null) {
-          tables.put(id, table(id, table, sql));
+          tables.put(id, table(id, table, Autoincrement.unmarked(sql)));
         } else if (virtual.contains(Sql.fold(name)) && !excluded.match(name)) {
           objects.add(new SchemaObject(Kind.VIRTUAL_TABLE, name, 0, sql));
         }

@@ -173,7 +173,8 @@ public final class ImageFit {
         image.keyHash(),
         image.inserted(),
         image.resent(),
-        image.movable());
+        image.movable(),
+        image.ownership());
   }
 
   /** A fitted image with the values of another one in the columns that its writer did not know. */

@@ -304,13 +304,13 @@ public final class Applier {
     observer.writing();
     try (ApplyTransaction tx = store.begin()) {
       conflicts.forEach(tx::conflict);
-      rowRules(tx).rejudgeParked(); // the transaction has read what is pending now
+      rowRules(tx).finish(); // the transaction has read what is pending now
       tx.commit();
     }
   }
 
   private boolean retryHeld() {
-    return heldRetry.step((tx, row) -> rowRules(tx).retry(row), tx -> rowRules(tx).rejudgeParked());
+    return heldRetry.step((tx, row) -> rowRules(tx).retry(row), tx -> rowRules(tx).finish());
   }
 
   /** Asks for a retry of the held rows at the next step; completes when it is done. Thread-safe. */

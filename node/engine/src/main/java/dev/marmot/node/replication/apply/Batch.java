@@ -116,7 +116,7 @@ final class Batch {
     if (writers.start() != windowStart) {
       tx.windowStart(writers.start());
     }
-    rowRules.rejudgeParked();
+    rowRules.finish();
   }
 
   /**

@@ -41,7 +41,7 @@ final class KeptRowRules {
 
   private void rejudge(Parked parked, ReplicaRow row) {
     try {
-      if (row.colliders().isEmpty()) {
+      if (!awaitsParent(row, rules) && row.colliders().isEmpty()) {
         tx.unpark(parked);
         RowRules.store(row, parked.origin());
       }
@@ -97,5 +97,10 @@ final class KeptRowRules {
     if (rules.keep(Rule.HIDDEN_IS_REMEMBERED)) {
       row.hide();
     }
+  }
+
+  /** Whether the image would belong to a pending row that is going to move. */
+  static boolean awaitsParent(ReplicaRow row, ProtocolRules rules) {
+    return row.awaitsParent() && rules.keep(Rule.CHILDREN_WAIT);
   }
 }

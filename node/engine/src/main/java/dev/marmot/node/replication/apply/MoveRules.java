@@ -15,6 +15,7 @@ import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * What follows for the file of this node when rows get other keys
@@ -61,7 +62,16 @@ final class MoveRules {
         tx.followReferences(moves);
       }
       if (rules.keep(Rule.ORIGIN_MOVES_ITS_ROWS)) {
-        moved.forEach(row -> move(tx.row(row.from()), row.to(), changes.maxSeq()));
+        moved.forEach(
+            row ->
+                move(
+                    tx.row(row.from()),
+                    row.to(),
+                    pending -> pending.moveTo(row.to(), changes.maxSeq())));
+      }
+      if (rules.keep(Rule.PENDING_KEYS_FOLLOW)) {
+        tx.followKeys(moves, changes.maxSeq())
+            .forEach(row -> move(tx.row(row.from()), row.to(), pending -> pending.rekey(row.to())));
       }
     }
   }
@@ -81,7 +91,7 @@ final class MoveRules {
   }
 
   /** At the origin the row stands under the old key, and hides what the order log has there. */
-  private void move(ReplicaRow row, RowImage to, long covered) {
+  private void move(ReplicaRow row, RowImage to, Consumer<ReplicaRow> moving) {
     if (row.pending().isEmpty()) {
       return;
     }
@@ -91,7 +101,7 @@ final class MoveRules {
     // An application may have given the new key to a row of its own: that one loses, as elsewhere.
     Optional<RowImage> taken = tx.row(to).stored();
     taken.ifPresent(image -> tx.row(image).delete());
-    row.moveTo(to, covered);
+    moving.accept(row);
     taken.ifPresent(image -> tx.row(image).hide());
     hidden.filter(image -> !image.tombstone()).ifPresent(this::comeBack);
   }
@@ -102,7 +112,7 @@ final class MoveRules {
     WriterEntry writer = window.lastWriter(image.keyHash());
     int origin = writer == null ? 0 : writer.origin();
     try {
-      if (row.colliders().isEmpty()) {
+      if (row.colliders().isEmpty() && !KeptRowRules.awaitsParent(row, rules)) {
         RowRules.store(row, origin);
       } else {
         row.park(origin); // a pending row is in its way

@@ -38,6 +38,7 @@ public final class RowRules {
   private final long file;
   private final ProtocolRules rules;
   private final KeptRowRules kept;
+  private final InsertedKeys inserted;
 
   /** Newest row of this file's change log that the change sets of this transaction cover. */
   private long covered;
@@ -52,6 +53,7 @@ public final class RowRules {
     this.file = file;
     this.rules = rules;
     this.kept = new KeptRowRules(tx, rules);
+    this.inserted = new InsertedKeys(tx);
   }
 
   /** Whether this very file has what the change set brings. */
@@ -65,6 +67,8 @@ public final class RowRules {
    * @param keepsAside whether rows may be hidden or skipped here
    */
   void echo(ChangeSet changes, long position, int slot, boolean keepsAside) {
+    inserted.add(changes);
+    changes.rows().forEach(image -> tx.keyUsed(image, true));
     forgetSeenMoves(changes);
     if (keepsAside) {
       changes.rows().forEach(image -> forget(tx.row(image)));
@@ -104,7 +108,9 @@ public final class RowRules {
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
     forgetSeenMoves(captured);
-    Placed placed = new RowidRules(tx, window, rules).place(withoutStaleResends(captured, own));
+    Placed placed =
+        new RowidRules(tx, window, rules, inserted).place(withoutStaleResends(captured, own));
+    inserted.add(captured);
     new MoveRules(tx, window, rules).apply(placed.moved(), captured, own, position);
     ChangeSet changes = placed.changes();
     Collisions collisions = new Collisions(tx, window, rules, changes, own, position);
@@ -112,6 +118,9 @@ public final class RowRules {
     for (RowImage image : changes.rows()) {
       if (!own) {
         tx.keepDropped(image, changes.origin(), position);
+      }
+      if (rules.keep(Rule.USED_KEYS_ARE_SKIPPED) || !image.tombstone()) {
+        tx.keyUsed(image, own);
       }
       ReplicaRow row = tx.row(image);
       // What an older release resends is no write, so a resend of this node does not yield to it.
@@ -295,7 +304,8 @@ public final class RowRules {
     }
     if (outcome == Collisions.Outcome.REJECTED) {
       collisions.reject(row);
-    } else if (outcome == Collisions.Outcome.BLOCKED) {
+    } else if (outcome == Collisions.Outcome.BLOCKED
+        || (!step.own() && KeptRowRules.awaitsParent(row, rules))) {
       row.delete();
       row.park(changes.origin());
     } else {
@@ -321,12 +331,17 @@ public final class RowRules {
   private record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged) {
     /** Whether it is written in any case, and displaces nothing. */
     boolean isPlainWrite() {
-      return !(pending || unchanged || row.image().tombstone() || row.hasUniqueIndexes());
+      return !(pending
+          || unchanged
+          || row.image().tombstone()
+          || row.hasUniqueIndexes()
+          || row.awaitsParent());
     }
   }
 
   /** After the last record of a transaction: parked images whose obstacle is gone are stored. */
-  public void rejudgeParked() {
+  public void finish() {
+    inserted.write();
     kept.rejudgeParked();
   }
 

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
+import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,7 +30,14 @@ public final class RowidRules {
   private final WriterWindow window;
   private final ProtocolRules rules;
 
+  private final InsertedKeys inserted;
+
   public RowidRules(ApplyTransaction tx, WriterWindow window, ProtocolRules rules) {
+    this(tx, window, rules, new InsertedKeys(tx));
+  }
+
+  RowidRules(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, InsertedKeys inserted) {
+    this.inserted = inserted;
     this.tx = tx;
     this.window = window;
     this.rules = rules;
@@ -95,6 +103,7 @@ public final class RowidRules {
       if (key.isEmpty()
           || newKey(image.table(), key.getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW).isPresent()
           || !window.isUnseen(changes, image, rules)
+          || staysBeyondWindow(image)
           || !rules.keep(Rule.INSERTED_ROWS_MOVE)) {
         return;
       }
@@ -102,6 +111,14 @@ public final class RowidRules {
       long next = FreeKeys.next(last(table), key.getAsLong());
       last.put(table, next);
       moving.computeIfAbsent(table, unused -> new HashMap<>()).put(key.getAsLong(), next);
+    }
+
+    private boolean staysBeyondWindow(RowImage image) {
+      return image.ownership() != RowImage.KeyOwnership.NONE
+          && rules.keep(Rule.FORGOTTEN_ROWS_STAY)
+          && window.forgotten(changes, image).isPresent()
+          && !(rules.keep(Rule.INSERTS_ARE_REMEMBERED)
+              && inserted.mayCollide(changes.origin(), image));
     }
 
     private OptionalLong last(String table) {
@@ -124,6 +141,13 @@ public final class RowidRules {
           references.isEmpty()
               ? image
               : image.with(KeyReference.follow(image.values(), references, this::referenced));
+      List<SqliteValue> followed =
+          rules.keep(Rule.KEYS_FOLLOW)
+              ? KeyReference.followInKey(image.key(), references, this::referenced)
+              : image.key();
+      if (!followed.equals(image.key())) {
+        return tx.under(there, followed);
+      }
       OptionalLong key =
           image.rowid().isPresent()
               ? newKey(image.table(), image.rowid().getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW)

@@ -51,7 +51,7 @@ public record ChangeSet(
 
   /** The same without what the rows hold. */
   public ChangeSet keysOnly() {
-    return with(rows.stream().map(RowImage::keyOnly).toList());
+    return with(rows.stream().map(row -> row.keyOnly().numbered(false, row.ownership())).toList());
   }
 
   /** The same with other rows. */

@@ -161,7 +161,24 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** No part of a single writer's transaction counts before the last one is in the order log. */
     PARTS_AWAIT_THE_LAST,
     /** No commit is confirmed that a rollback may have removed. */
-    ROLLBACK_FAILS_RECEIPTS;
+    ROLLBACK_FAILS_RECEIPTS,
+    /** A key that holds the key of a row that moves follows it, as in a join table. */
+    KEYS_FOLLOW,
+    /** So does one that is not sent yet. */
+    PENDING_KEYS_FOLLOW,
+    /** Rows of other nodes that hold a key wait while a new local row stands under it. */
+    CHILDREN_WAIT,
+    /** SQLite chooses no key that another node has used, also where that row is not stored. */
+    USED_KEYS_ARE_SKIPPED,
+    /** Beyond the writer window a row keeps its key unless another node can have taken it. */
+    FORGOTTEN_ROWS_STAY,
+    /** And it moves if one can. */
+    INSERTS_ARE_REMEMBERED;
+
+    /** Those that matter only where tables have key blocks. */
+    public static Set<Rule> ofKeyBlocks() {
+      return EnumSet.range(KEYS_FOLLOW, INSERTS_ARE_REMEMBERED);
+    }
 
     /** Those that matter only in a cluster with a primary. */
     public static Set<Rule> ofTerms() {

@@ -46,6 +46,9 @@ import org.slf4j.LoggerFactory;
 public final class Origin {
   private static final Logger log = LoggerFactory.getLogger(Origin.class);
 
+  private static final long FORMAT_PATIENCE_MILLIS = 5_000;
+  private static final long FORMAT_POLL_MILLIS = 20;
+
   private final int self;
   private final ChangeSource store;
   private final Supplier<ReplicaState> decided;
@@ -73,6 +76,7 @@ public final class Origin {
   private boolean withholds;
   private boolean continuing;
   private long gatherUntil = Long.MIN_VALUE;
+  private long formatDeadline = Long.MAX_VALUE;
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
 
@@ -236,6 +240,12 @@ public final class Origin {
     if (withholds) {
       return false;
     }
+    if (!options.allowed().test(WireFeature.KEY_BLOCKS) && captured.get().hasKeyBlocks()) {
+      if (awaitsFormat(now)) {
+        return false;
+      }
+      captured = captured.map(CapturedChanges::withoutKeyBlocks);
+    }
     if (rules.keep(Rule.SYNC_BEFORE_SENDING)) {
       store.sync(); // sent implies durable here
     }
@@ -259,6 +269,13 @@ public final class Origin {
     gatherUntil =
         now + options.gatherMillis(captured.get().rows().size(), captured.get().complete());
     return true;
+  }
+
+  /** A new cluster needs a moment to learn that all its members know key blocks. */
+  private boolean awaitsFormat(long now) {
+    formatDeadline = Math.min(formatDeadline, now + FORMAT_PATIENCE_MILLIS);
+    gatherUntil = now + FORMAT_POLL_MILLIS;
+    return now < formatDeadline;
   }
 
   /** The file lists its schema changes until they are ordered, the state of an index only once. */

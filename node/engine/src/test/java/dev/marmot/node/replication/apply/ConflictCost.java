@@ -92,7 +92,7 @@ public final class ConflictCost {
       rowRules.apply(set, position, 0);
       tx.last(1, new LastApplied(1, set.id().number(), set.maxSeq(), set.newest(), set.file()));
       window.trim(position);
-      rowRules.rejudgeParked();
+      rowRules.finish();
       tx.position(1, position);
       tx.commit();
     }

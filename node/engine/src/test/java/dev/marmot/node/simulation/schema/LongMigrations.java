@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The long run of scripts/simulate --migrations, --single-writer and --primary; not part of the
- * ordinary build.
+ * The long run of scripts/simulate --migrations, --single-writer, --keys and --primary; not part of
+ * the ordinary build.
  */
 final class LongMigrations {
   @TempDir Path directory;
@@ -37,6 +37,10 @@ final class LongMigrations {
       try {
         if (Boolean.getBoolean("single_writer")) {
           new SingleWriterTrial(seed, events).run(place);
+        } else if (Boolean.getBoolean("keys")) {
+          try (KeysTrial trial = new KeysTrial(seed, place, Set.of(), events)) {
+            trial.run();
+          }
         } else if (Boolean.getBoolean("primary")) {
           new PrimaryTrial(seed, events, Set.of()).run(place);
         } else {

@@ -24,6 +24,8 @@ import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
+import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SchemaView;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +70,7 @@ final class MigratingNode implements AutoCloseable {
   private boolean standsStill;
   private boolean powerLosses = true;
   private ProtocolRules rules = ProtocolRules.ALL;
+  private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
   private @Nullable Life life;
 
   /** What a process has in memory. */
@@ -108,6 +112,20 @@ final class MigratingNode implements AutoCloseable {
     return this;
   }
 
+  /** As in a new cluster with default options. */
+  MigratingNode withKeyBlocks() {
+    return withKeyBlocks(TablePatterns.NONE, rules.windowKeys());
+  }
+
+  /** The same with a writer window of so many keys. */
+  MigratingNode withKeyBlocks(TablePatterns excluded, int window) {
+    KeyPolicy.setForAll(file);
+    configured =
+        options -> options.withKeysOf(new KeyOwner(id, Set.of(1, 2, 3))).withExcluded(excluded);
+    rules = new ProtocolRules(window, rules.pieceBytes(), rules.chunkBytes(), rules.leftOut());
+    return this;
+  }
+
   Applier applier() {
     return life().applier();
   }
@@ -132,7 +150,7 @@ final class MigratingNode implements AutoCloseable {
     StoreOptions options =
         new StoreOptions("n" + id, TablePatterns.NONE, 100_000, Duration.ofSeconds(1), clock)
             .withSchema(pace);
-    SqliteReplicaStore real = SqliteReplicaStore.open(file, options);
+    SqliteReplicaStore real = SqliteReplicaStore.open(file, configured.apply(options));
     Interrupted interrupted = new Interrupted(powerLosses ? application::synced : () -> {});
     ReplicaStore store = interrupted.around(real);
     SharedLogs.Copy copy = logs.new Copy();

@@ -184,7 +184,7 @@ final class MigrationsTrial {
         RandomApplication application =
             new RandomApplication(id, file, random, backfills, trace::add);
         application.create();
-        nodes.add(new MigratingNode(id, file, logs, clock, pace, application));
+        nodes.add(new MigratingNode(id, file, logs, clock, pace, application).withKeyBlocks());
       }
       nodes.forEach(MigratingNode::start);
       course.run();

@@ -321,7 +321,9 @@ final class RandomApplication implements AutoCloseable {
 
   List<String> schema() throws SQLException {
     return query(
-        "SELECT sql FROM sqlite_schema WHERE sql NOT NULL AND name NOT GLOB '*__marmot_*'"
+        "SELECT "
+            + SqlFile.DECLARED
+            + " FROM sqlite_schema WHERE sql NOT NULL AND name NOT GLOB '*__marmot_*'"
             + " AND name NOT GLOB 'sqlite_*' ORDER BY type,name");
   }
 

@@ -122,7 +122,8 @@ final class SingleWriterTrial {
                   clock,
                   pace,
                   new RandomApplication(id, file, random, false, line -> {}))
-              .withoutPowerLosses());
+              .withoutPowerLosses()
+              .withKeyBlocks());
       files.add(new SqlFile(file));
     }
     firstPath = place.resolve("n1.db");

@@ -20,6 +20,9 @@ final class SqlFile implements AutoCloseable {
   static final String RESTORE_TRIGGERS = "RESTORE TRIGGERS";
   static final String NEXT_SCHEMA_VERSION = "NEXT SCHEMA VERSION";
 
+  /** The text of an object without what key blocks add. */
+  static final String DECLARED = "replace(sql,' AuToInCrEmEnT','')";
+
   private static final String APPLICATIONS =
       " FROM sqlite_schema WHERE name NOT GLOB '__marmot_*' AND name NOT GLOB 'sqlite_*'";
 
@@ -76,7 +79,7 @@ final class SqlFile implements AutoCloseable {
 
   /** The schema to the letter, then all rows. */
   List<String> content() throws SQLException {
-    List<String> content = query("SELECT sql" + APPLICATIONS + " ORDER BY type,name");
+    List<String> content = query("SELECT " + DECLARED + APPLICATIONS + " ORDER BY type,name");
     content.addAll(query("PRAGMA user_version"));
     content.addAll(rows());
     return content;

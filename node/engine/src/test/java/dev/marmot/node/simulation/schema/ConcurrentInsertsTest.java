@@ -1,0 +1,77 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Key blocks and renumbering on SQLite files. {@code -Dseed=} runs one schedule again; the campaign
+ * is {@code scripts/simulate --keys}.
+ */
+final class ConcurrentInsertsTest {
+  private static final int SEARCHED = 60;
+
+  /** The seed that is tried first for each rule. */
+  private static final Map<Rule, Long> KNOWN =
+      Map.of(Rule.FORGOTTEN_ROWS_STAY, 8L, Rule.INSERTS_ARE_REMEMBERED, 35L);
+
+  @TempDir Path directory;
+
+  @Test
+  void concurrentInserts_keepTheirKeysAndParents() {
+    Long one = Long.getLong("seed");
+    Map<String, Integer> events = new TreeMap<>();
+    for (long seed : one == null ? new long[] {1, 2, 3, 4} : new long[] {one}) {
+      assertThatCode(() -> run(seed, Set.of(), events))
+          .as("seed %d", seed)
+          .doesNotThrowAnyException();
+    }
+    if (one == null) {
+      assertThat(events).containsKeys("writes without Marmot", "rebuilds", "rows are renumbered");
+    }
+  }
+
+  /** One is left out in {@link KeyBlocksTest}. */
+  static Stream<Rule> rules() {
+    return Rule.ofKeyBlocks().stream().filter(rule -> rule != Rule.USED_KEYS_ARE_SKIPPED);
+  }
+
+  @ParameterizedTest
+  @MethodSource("rules")
+  void rule_leftOut_isFound(Rule rule) {
+    OptionalLong found =
+        LongStream.concat(
+                LongStream.of(KNOWN.getOrDefault(rule, 1L)), LongStream.rangeClosed(1, SEARCHED))
+            .filter(
+                seed ->
+                    catchThrowable(() -> run(seed, Set.of(rule), new TreeMap<>()))
+                        instanceof AssertionError)
+            .findFirst();
+
+    assertThat(found).isPresent();
+  }
+
+  private void run(long seed, Set<Rule> leftOut, Map<String, Integer> events)
+      throws IOException, SQLException {
+    try (KeysTrial trial =
+        new KeysTrial(seed, Files.createTempDirectory(directory, "seed"), leftOut, events)) {
+      trial.run();
+    }
+  }
+}

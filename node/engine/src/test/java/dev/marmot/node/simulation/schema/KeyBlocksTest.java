@@ -1,0 +1,232 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.hooks.Cleanup;
+import dev.marmot.sqlite.keys.Block;
+import dev.marmot.sqlite.keys.KeyPolicy;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The keys that applications get on three nodes. */
+final class KeyBlocksTest {
+  private static final String TABLE =
+      "CREATE TABLE k(id INTEGER NOT NULL, v UNIQUE, PRIMARY KEY (id))";
+
+  @TempDir Path directory;
+  private KeysTrial trial;
+
+  private void start(Rule... leftOut) throws SQLException {
+    trial = new KeysTrial(2, directory, Set.of(leftOut), new TreeMap<>());
+    trial.rest();
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    trial.close();
+  }
+
+  private void step(int node, String script) throws SQLException {
+    Shop.execute(trial.file(node), script);
+    trial.rest();
+  }
+
+  private long number(int node, String query) throws SQLException {
+    return Long.parseLong(Shop.read(trial.file(node), query).get(0).get(0));
+  }
+
+  private long insert(int node) throws SQLException {
+    return number(node, "INSERT INTO k(v) VALUES(NULL) RETURNING id");
+  }
+
+  private String text(int node) throws SQLException {
+    return Shop.read(trial.file(node), "SELECT sql FROM sqlite_schema WHERE name='k'")
+        .get(0)
+        .get(0);
+  }
+
+  @Test
+  void seeds_getTheKeysOfAPlainFile_alsoAfterAPause() throws SQLException {
+    start();
+    step(3, TABLE + "; INSERT INTO k(v) VALUES('a'),('b')");
+    for (long key = 3; key <= 30; key++) {
+      assertThat(insert(3)).isEqualTo(key);
+      if (key % 10 == 0) {
+        trial.rest();
+      }
+    }
+    assertThat(List.of(insert(1), insert(2)))
+        .allMatch(key -> key > Block.SEEDS)
+        .doesNotHaveDuplicates();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void startValue_holdsOnAllNodes(boolean withTheTable) throws SQLException {
+    start();
+    assertThat(keysAfterStartValue(withTheTable))
+        .allMatch(key -> key > 50_000 && key < 50_100)
+        .doesNotHaveDuplicates();
+    trial.rest();
+    assertThat(trial.node(1).conflicts()).isEmpty();
+  }
+
+  @Test
+  void startValue_duringAMigrationOfAnotherTable_holdsOnAllNodes() throws SQLException {
+    start();
+    step(1, TABLE);
+    step(
+        2,
+        "CREATE TABLE other(id INTEGER PRIMARY KEY); UPDATE sqlite_sequence SET seq=50000 WHERE name='k'");
+    assertThat(insert(3)).isGreaterThan(50_000);
+  }
+
+  @Test
+  void startValue_withoutItsRule_staysOnOneNode() throws SQLException {
+    start(Rule.USED_KEYS_ARE_SKIPPED);
+    assertThat(keysAfterStartValue(false)).anyMatch(key -> key < 50_000);
+  }
+
+  private List<Long> keysAfterStartValue(boolean withTheTable) throws SQLException {
+    String table = "CREATE TABLE k(id INTEGER PRIMARY KEY AUTOINCREMENT, v)";
+    if (withTheTable) {
+      step(2, table + "; INSERT INTO sqlite_sequence VALUES('k',50000)");
+    } else {
+      step(1, table);
+      step(2, "UPDATE sqlite_sequence SET seq=50000 WHERE name='k'");
+      trial.rest();
+    }
+    return List.of(insert(1), insert(2), insert(3));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,123", "1,321", "1,13", "1,2", "200,12", "200,321"})
+  void keys_growByAtMostSixteenPerRow(int batch, String turns) throws SQLException {
+    start();
+    step(1, TABLE);
+    long first = insert(2);
+    trial.rest();
+    int rounds = batch == 1 ? 12 : 2;
+    for (char node : turns.repeat(rounds).toCharArray()) {
+      step(node - '0', "BEGIN;" + "INSERT INTO k(v) VALUES(NULL);".repeat(batch) + "COMMIT");
+    }
+    assertThat(number(1, "SELECT max(id) FROM k") - first)
+        .isLessThanOrEqualTo(16L * batch * rounds * turns.length());
+  }
+
+  @Test
+  void blocks_holdWithoutMarmot_throughVacuumAndIgnoredInserts() throws SQLException {
+    start();
+    step(1, TABLE + "; INSERT INTO k(v) VALUES('taken')");
+    Set<Long> keys = new HashSet<>();
+    for (int node = 1; node <= 3; node++) {
+      trial.node(node).kill();
+      for (int i = 0; i < 400; i++) {
+        assertThat(keys.add(insert(node))).isTrue();
+        Shop.execute(
+            trial.file(node),
+            i == 300
+                ? "VACUUM"
+                : "INSERT OR IGNORE INTO k(v) VALUES('taken');".repeat(i % 9) + "SELECT 1");
+      }
+    }
+    trial.rest();
+    assertThat(number(2, "SELECT sum(id) FROM k WHERE v IS NULL"))
+        .isEqualTo(keys.stream().mapToLong(key -> key).sum());
+  }
+
+  @Test
+  void deletedKeys_areNotGivenAgain_whereverAStatementEnds() throws SQLException {
+    start();
+    step(1, "CREATE TABLE k(id INTEGER PRIMARY KEY AUTOINCREMENT, v)");
+    for (int rows = 1; rows < 45; rows++) {
+      Shop.execute(trial.file(2), "INSERT INTO k(v) VALUES(0)" + ",(0)".repeat(rows));
+      long largest = number(2, "SELECT max(id) FROM k");
+      Shop.execute(trial.file(2), "DELETE FROM k");
+      assertThat(insert(2)).isGreaterThan(largest);
+    }
+  }
+
+  @Test
+  void addedAutoincrement_returnsAfterARebuild_andLeavesWithCleanup() throws SQLException {
+    start();
+    step(1, TABLE + "; INSERT INTO k(v) VALUES('a')");
+    String rebuilt = "CREATE TABLE \"k\"(id INTEGER PRIMARY KEY, v, w)";
+    step(
+        2,
+        "BEGIN; CREATE TABLE n(id INTEGER PRIMARY KEY, v, w); INSERT INTO n SELECT *,1 FROM k; DROP TABLE k; ALTER TABLE n RENAME TO k; COMMIT");
+    assertThat(List.of(insert(1), insert(2), insert(3))).doesNotHaveDuplicates();
+    assertThat(text(3)).isNotEqualTo(rebuilt);
+    trial.rest();
+    trial.close();
+
+    Path file = directory.resolve("n3.db");
+    var unused = new Cleanup(new DatabaseFile(file, Duration.ofSeconds(1))).run();
+    try (Connection plain = DriverManager.getConnection("jdbc:sqlite:" + file)) {
+      assertThat(
+              Shop.read(
+                  plain,
+                  "SELECT sql FROM sqlite_schema WHERE name='k' OR instr(sql,'AuTo') OR name GLOB '__marmot*'"))
+          .containsExactly(List.of(rebuilt));
+      assertThat(Shop.read(plain, "PRAGMA integrity_check")).containsExactly(List.of("ok"));
+    }
+  }
+
+  @Test
+  void largestPossibleKey_leavesTheChoiceToSqlite() throws SQLException {
+    start();
+    step(1, TABLE);
+    step(1, "INSERT INTO k VALUES(" + Long.MAX_VALUE + ",'last')");
+    assertThat(List.of(insert(1), insert(2), insert(3))).doesNotHaveDuplicates();
+    assertThat(text(2)).isEqualTo(TABLE);
+  }
+
+  @Test
+  void upgradedCluster_keepsItsTables_untilOneNodeSwitches() throws SQLException {
+    trial = new KeysTrial(2, directory, Set.of(), new TreeMap<>());
+    for (int node = 1; node <= 3; node++) {
+      Shop.execute(trial.file(node), "DELETE FROM __marmot_meta WHERE key='" + KeyPolicy.KEY + "'");
+    }
+    trial.rest();
+    step(1, TABLE + "; CREATE TABLE auto(id INTEGER PRIMARY KEY AUTOINCREMENT)");
+    step(3, "INSERT INTO auto DEFAULT VALUES");
+    assertThat(List.of(text(1), text(2), text(3))).containsOnly(TABLE);
+
+    trial.node(2).kill();
+    KeyPolicy.setForAll(directory.resolve("n2.db"));
+    trial.rest();
+    for (int node = 1; node <= 3; node++) {
+      Shop.execute(trial.file(node), "INSERT INTO auto VALUES(NULL),(NULL),(NULL)");
+    }
+    trial.rest();
+
+    assertThat(List.of(insert(1), insert(2), insert(3))).doesNotHaveDuplicates();
+    trial.rest();
+    assertThat(number(1, "SELECT count(*) FROM auto")).isEqualTo(10);
+    assertThat(trial.node(1).conflicts()).isEmpty();
+  }
+
+  @Test
+  void suppliedKey_isNotRenumbered() throws SQLException {
+    start();
+    step(1, TABLE);
+    Shop.execute(trial.file(1), "INSERT INTO k VALUES(1,'one')");
+    step(2, "INSERT INTO k VALUES(1,'two')");
+    assertThat(number(3, "SELECT sum(id) FROM k")).isEqualTo(1);
+  }
+}

@@ -1,0 +1,149 @@
+package dev.marmot.sqlite.hooks;
+
+import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.keys.Block;
+import dev.marmot.sqlite.keys.BlockRule;
+import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Finds the block in which each table goes on after a change of the schema. Confined to one
+ * transaction.
+ */
+final class BlockPlacement {
+  private final Connection connection;
+  private final BlockTable blocks;
+  private final BlockRule rule;
+  private final long margin;
+  private final Map<Long, Block> former;
+  private final Map<String, Long> counters;
+  private final Set<Long> placed = new HashSet<>();
+
+  /** Whether the file had the blocks of format 2, which other nodes may still use. */
+  private final boolean switching;
+
+  BlockPlacement(Connection connection, BlockTable blocks, BlockRule rule, long margin)
+      throws SQLException {
+    this.connection = connection;
+    this.blocks = blocks;
+    this.rule = rule;
+    this.margin = margin;
+    this.former = blocks.all();
+    this.counters = blocks.counters();
+    this.switching =
+        OwnTable.SEQUENCE.exists(connection)
+            && Statements.number(connection, "SELECT count(*) FROM main.__marmot_sequence") > 0;
+  }
+
+  /**
+   * @param cause {@link KeyBlocks.Cause#FIRST_START} also for a table that had its triggers
+   */
+  void place(TableSchema table, KeyBlocks.Cause cause) throws SQLException {
+    long counter = counters.getOrDefault(table.name(), -1L);
+    long largest = Math.max(0, blocks.largestKey(table.name()));
+    Optional<Block> known = Optional.ofNullable(former.get(table.id())).or(() -> rebuilt(table));
+    boolean unused = known.filter(block -> block.first() - 1 == counter).isPresent();
+    long used = unused ? largest : Math.max(counter, largest);
+    boolean created = cause == KeyBlocks.Cause.APPLICATION;
+    if (created && known.isPresent()) {
+      logInserted(table, known.get());
+    }
+    if (used > largest
+        && known.map(block -> used >= block.last() && used > block.used()).orElse(created)) {
+      logStartValue(table, used);
+    }
+    blocks.enter(
+        known
+            .map(
+                block ->
+                    KeyBlocks.under(
+                        rule,
+                        new Block(
+                            table.id(),
+                            table.name(),
+                            block.rule(),
+                            block.first(),
+                            block.last(),
+                            block.used()),
+                        used))
+            .orElseGet(() -> first(table, cause, used)),
+        counter);
+    placed.add(table.id());
+  }
+
+  private Optional<Block> rebuilt(TableSchema table) {
+    return former.values().stream()
+        .filter(block -> Sql.fold(block.table()).equals(Sql.fold(table.name())))
+        .findFirst();
+  }
+
+  private Block first(TableSchema table, KeyBlocks.Cause cause, long used) {
+    return switch (cause) {
+      case APPLICATION -> Block.ofSeeds(table.id(), table.name(), rule, used);
+      case REPLICATION -> Block.above(table.id(), table.name(), rule, Block.SEEDS, used);
+      case FIRST_START ->
+          Block.above(
+              table.id(),
+              table.name(),
+              rule,
+              switching && counters.containsKey(table.name())
+                  ? Math.min(used, BlockRule.LAST) + margin
+                  : 0,
+              used);
+    };
+  }
+
+  /**
+   * Until it had triggers again, a rebuilt table has taken keys of other nodes. Those rows may have
+   * to move.
+   */
+  private void logInserted(TableSchema table, Block before) throws SQLException {
+    String sql =
+        """
+    INSERT INTO main.%1$s(mark,tbl,k0) SELECT %2$s,?1,%3$s FROM main.%4$s AS t WHERE %3$s>?2 AND %3$s NOT BETWEEN ?3 AND ?4
+    AND %3$s NOT IN (SELECT k0 FROM main.%1$s WHERE abs(tbl)%%%5$d=?5)"""
+            .formatted(
+                HookSql.LOG,
+                HookSql.MARK,
+                "t." + Sql.quote(table.key().get(0).name()),
+                Sql.quote(table.name()),
+                HookSql.RESENT);
+    try (Query log = new Query(connection, sql)) {
+      log.bind(1, -table.id() - HookSql.NUMBERED)
+          .bind(2, before.used())
+          .bind(3, before.first())
+          .bind(4, before.last())
+          .bind(5, before.number())
+          .update();
+    }
+  }
+
+  /** Every node goes on above a key that was deleted. */
+  private void logStartValue(TableSchema table, long key) throws SQLException {
+    Statements.execute(
+        connection,
+        "INSERT INTO main.%s(mark,tbl,k0) VALUES(%s,%d,%d)"
+            .formatted(HookSql.LOG, HookSql.MARK, HookSql.RESENT + table.id(), key));
+  }
+
+  /** Forgets the tables that are gone. */
+  void removeOthers() throws SQLException {
+    for (Block block : former.values()) {
+      if (!placed.contains(block.number())) {
+        blocks.remove(block);
+      }
+    }
+    if (switching) {
+      Statements.execute(connection, "DELETE FROM main.__marmot_sequence");
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.marmot.sqlite.keys;
+
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SchemaEdit;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.Autoincrement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Adds AUTOINCREMENT to tables of the application, and takes it away. Only their text changes. Pure
+ * functions of a connection.
+ */
+public final class AddedAutoincrement {
+  private AddedAutoincrement() {}
+
+  /**
+   * The texts that have to change, by table.
+   *
+   * @param tables that shall have AUTOINCREMENT; all others shall be as the application declared
+   *     them
+   */
+  public static Map<String, String> due(Connection connection, Set<String> tables)
+      throws SQLException {
+    Map<String, String> texts = new TreeMap<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name,sql FROM main.sqlite_schema WHERE type='table' AND rootpage>0")) {
+      query.forEach(
+          row -> {
+            String sql = row.text(1);
+            String wanted =
+                tables.contains(row.text(0))
+                    ? Autoincrement.marked(sql)
+                    : Autoincrement.unmarked(sql);
+            if (!wanted.equals(sql)) {
+              texts.put(row.text(0), wanted);
+            }
+          });
+    }
+    return texts;
+  }
+
+  /** Writes what is {@link #due}. In a transaction, in a file that has {@code sqlite_sequence}. */
+  public static void set(Connection connection, Set<String> tables) throws SQLException {
+    Map<String, String> texts = due(connection, tables);
+    if (texts.isEmpty()) {
+      return;
+    }
+    SchemaEdit.run(
+        connection,
+        1,
+        () -> {
+          try (Query text =
+                  new Query(
+                      connection,
+                      "UPDATE main.sqlite_schema SET sql=?2 WHERE type='table' AND name=?1");
+              Query forget =
+                  new Query(connection, "DELETE FROM main.sqlite_sequence WHERE name=?1")) {
+            for (Map.Entry<String, String> table : texts.entrySet()) {
+              text.bind(1, table.getKey()).bind(2, table.getValue()).update();
+              if (!tables.contains(table.getKey())) {
+                forget.bind(1, table.getKey()).update();
+              }
+            }
+          }
+        });
+  }
+
+  /** Drops {@code sqlite_sequence} if no table needs it. SQLite refuses that under its own name. */
+  public static void dropUnusedCounters(Connection connection) throws SQLException {
+    if (Autoincrement.tables(connection).isEmpty()) {
+      SchemaEdit.run(
+          connection,
+          1,
+          () ->
+              Statements.execute(
+                  connection,
+                  "UPDATE main.sqlite_schema SET name='__marmot__unused',tbl_name='__marmot__unused',"
+                      + "sql='CREATE TABLE __marmot__unused(name,seq)' WHERE name='sqlite_sequence'"));
+      Statements.execute(connection, "DROP TABLE IF EXISTS main.__marmot__unused");
+    }
+  }
+}
