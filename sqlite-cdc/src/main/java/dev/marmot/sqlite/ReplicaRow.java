@@ -134,6 +134,17 @@ public interface ReplicaRow {
   }
 
   /**
+   * The stored rows that hold this row's INTEGER PRIMARY KEY by a declared foreign key; none in a
+   * copy.
+   */
+  default List<ReplicaRow> dependents() {
+    return List.of();
+  }
+
+  /** Sends what this transaction leaves under the key, as if the application had written it. */
+  default void send() {}
+
+  /**
    * Whether the image holds the key of another node's row, under which a pending row stands here
    * until it moves.
    */

@@ -31,7 +31,7 @@ public record RowImage(
 
   /** Whose block had the key of an inserted row. */
   public enum KeyOwnership {
-    /** The row is not new, or its table has no key blocks. */
+    /** The row may have been there before, or its table has no key blocks. */
     NONE,
     /** That of its origin. */
     OWN,

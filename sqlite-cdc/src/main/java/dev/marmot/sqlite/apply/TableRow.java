@@ -309,6 +309,18 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
+  public List<ReplicaRow> dependents() {
+    return repairs()
+        .map(it -> open.get("read the rows that reference a row", it::dependents))
+        .orElse(List.of());
+  }
+
+  @Override
+  public void send() {
+    repairs().ifPresent(RowRepairs::send);
+  }
+
+  @Override
   public boolean awaitsParent() {
     return in.kept().hidden().any()
         && !image().tombstone()

@@ -255,6 +255,11 @@ public final class ChangeLog implements AutoCloseable {
 
     /** Whether an INSERT made it for which SQLite chose the declared key. */
     public boolean numbered() {
+      return table <= -HookSql.NUMBERED && table > -HookSql.LARGEST;
+    }
+
+    /** Whether an INSERT made it that cannot have replaced a row. */
+    public boolean created() {
       return table <= -HookSql.NUMBERED;
     }
 

@@ -338,10 +338,10 @@ public final class CaptureSide implements AutoCloseable {
           boolean inserted = before == null ? cause.inserted() : before.inserted();
           boolean resent = cause.resent() && (before == null || before.resent());
           boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());
-          boolean movable = before == null ? table.choseKey(cause) : before.movable();
+          ChangeLog.Cause begun = before == null ? cause : before.begun();
           long first = before == null ? seq : before.first();
           changed.put(
-              rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, movable));
+              rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, begun));
         }
       }
       newest = seq;

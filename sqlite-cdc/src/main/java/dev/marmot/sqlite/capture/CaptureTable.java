@@ -86,7 +86,7 @@ final class CaptureTable implements AutoCloseable {
   }
 
   /** Whether SQLite chose the key of the row that a row of the log is about. */
-  boolean choseKey(ChangeLog.Cause cause) {
+  private boolean choseKey(ChangeLog.Cause cause) {
     return shape.rowidKey() ? cause.inserted() : cause.numbered();
   }
 
@@ -95,7 +95,7 @@ final class CaptureTable implements AutoCloseable {
    * is gone says nothing of another node's.
    */
   RowImage image(Changed changed, @Nullable StoredRow row, long hash, boolean over) {
-    boolean movable = changed.movable;
+    boolean movable = choseKey(changed.begun);
     RowImage.KeyOwnership ownership = ownership(changed);
     return row == null
         ? new RowImage(
@@ -115,7 +115,7 @@ final class CaptureTable implements AutoCloseable {
 
   private RowImage.KeyOwnership ownership(Changed changed) {
     if (blocks.isEmpty()
-        || !changed.inserted
+        || !changed.begun.created()
         || !(changed.key.get(0) instanceof SqliteValue.Int key)) {
       return RowImage.KeyOwnership.NONE;
     }
@@ -126,7 +126,7 @@ final class CaptureTable implements AutoCloseable {
 
   /** Whether rows must not leave the node before a row of this table whose key they may hold. */
   boolean goesFirst(Changed changed) {
-    return changed.movable && blocks.isPresent();
+    return changed.begun.created() && blocks.isPresent();
   }
 
   @Override
@@ -142,6 +142,7 @@ final class CaptureTable implements AutoCloseable {
    *
    * @param first oldest row of the log about it
    * @param seq newest one
+   * @param begun how the oldest one came about
    */
   record Changed(
       CaptureTable table,
@@ -151,5 +152,5 @@ final class CaptureTable implements AutoCloseable {
       boolean inserted,
       boolean resent,
       boolean withdrawn,
-      boolean movable) {}
+      ChangeLog.Cause begun) {}
 }

@@ -32,6 +32,12 @@ public final class HookSql {
   /** Taken from the number of an inserted row whose declared key SQLite chose. */
   public static final long NUMBERED = RESENT;
 
+  /**
+   * The same where the application supplied a key above all that were used, so the row replaces
+   * none.
+   */
+  public static final long LARGEST = 2 * NUMBERED;
+
   /** The expression for the {@code mark} of a new row of the change log. */
   public static final String MARK = "random()>>32";
 
@@ -137,7 +143,7 @@ public final class HookSql {
             "UPDATE %s SET given=%s%s WHERE tbl=%d"
                 .formatted(BlockTable.NAME, rowid, peek, table.id())));
     String number =
-        "-%2$d-%3$d*EXISTS(SELECT 1 FROM %1$s WHERE tbl=%2$d AND given=-1)"
+        "-%2$d-%3$d*ifnull((SELECT (given=-1)+2*(given>used) FROM %1$s WHERE tbl=%2$d),0)"
             .formatted(BlockTable.NAME, table.id(), NUMBERED);
     String used =
         "UPDATE %1$s SET used=%2$s WHERE tbl=%3$d AND due<=%2$s"

@@ -143,6 +143,11 @@ final class Collisions {
     remove(conflict(image, reason));
   }
 
+  /** Logs a row that goes with the row that it references. */
+  void orphaned(RowImage image, int writer) {
+    remove(new Conflict(image.plain(), writer, changes.origin(), position, Reason.ORPHANED));
+  }
+
   private void remove(Conflict conflict) {
     tx.conflict(conflict);
     removed.add(conflict);

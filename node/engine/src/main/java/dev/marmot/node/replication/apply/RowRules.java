@@ -127,6 +127,16 @@ public final class RowRules {
       boolean overrides = !own && (changes.resendsYield() || !image.resent());
       steps.add(compare(changes, own, overrides ? overResend(row, collisions) : row, collisions));
     }
+    Orphans orphans = new Orphans(window, changes, collisions, self);
+    for (Step step : steps) {
+      RowImage image = step.row().image();
+      if (Orphans.displaces(image)
+          && window.isUnseen(changes, image, rules)
+          && window.forgotten(changes, image).isEmpty()
+          && rules.keep(Rule.ORPHANS_LEAVE)) {
+        orphans.of(step.row(), own);
+      }
+    }
     addWriters(changes, position, slot);
     List<Step> left = new ArrayList<>(steps.size());
     for (Step step : steps) {

@@ -170,6 +170,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     CHILDREN_WAIT,
     /** SQLite chooses no key that another node has used, also where that row is not stored. */
     USED_KEYS_ARE_SKIPPED,
+    /** What references a row that loses its supplied key to another goes to the conflict log. */
+    ORPHANS_LEAVE,
     /** Beyond the writer window a row keeps its key unless another node can have taken it. */
     FORGOTTEN_ROWS_STAY,
     /** And it moves if one can. */

@@ -47,9 +47,10 @@ final class ConcurrentInsertsTest {
     }
   }
 
-  /** One is left out in {@link KeyBlocksTest}. */
+  /** Two are left out in {@link KeyBlocksTest}. */
   static Stream<Rule> rules() {
-    return Rule.ofKeyBlocks().stream().filter(rule -> rule != Rule.USED_KEYS_ARE_SKIPPED);
+    return Rule.ofKeyBlocks().stream()
+        .filter(rule -> rule != Rule.USED_KEYS_ARE_SKIPPED && rule != Rule.ORPHANS_LEAVE);
   }
 
   @ParameterizedTest

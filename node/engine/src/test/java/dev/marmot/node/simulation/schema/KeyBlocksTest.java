@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.keys.Block;
@@ -27,6 +28,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class KeyBlocksTest {
   private static final String TABLE =
       "CREATE TABLE k(id INTEGER NOT NULL, v UNIQUE, PRIMARY KEY (id))";
+
+  private static final String FAMILY =
+      TABLE
+          + "; CREATE TABLE line(id INTEGER PRIMARY KEY, k REFERENCES k, v); CREATE TABLE note(id INTEGER PRIMARY KEY, line REFERENCES line)";
+  private static final String OWNERS = "SELECT k.v,line.v FROM line JOIN k ON k.id=line.k";
 
   @TempDir Path directory;
   private KeysTrial trial;
@@ -219,6 +225,58 @@ final class KeyBlocksTest {
     trial.rest();
     assertThat(number(1, "SELECT count(*) FROM auto")).isEqualTo(10);
     assertThat(trial.node(1).conflicts()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"in flight", "stopped", "changed again"})
+  void suppliedKey_insertedTwice_takesTheEarlierChildrenToTheConflictLog(String how)
+      throws SQLException {
+    start();
+    insertTwice(how);
+    for (int node = 1; node <= 3; node++) {
+      assertThat(Shop.read(trial.file(node), OWNERS))
+          .containsExactly(List.of("bob", "bob"), List.of("bob", "bob"));
+      assertThat(Shop.read(trial.file(node), "PRAGMA foreign_key_check")).isEmpty();
+    }
+    assertThat(trial.node(3).conflicts())
+        .filteredOn(it -> it.conflict().reason() == Conflict.Reason.ORPHANED)
+        .hasSize(3);
+  }
+
+  @Test
+  void suppliedKey_withoutItsRule_givesChildrenAnotherParent() throws SQLException {
+    start(Rule.ORPHANS_LEAVE);
+    insertTwice("stopped");
+    assertThat(Shop.read(trial.file(3), OWNERS)).contains(List.of("bob", "ann"));
+  }
+
+  private void insertTwice(String how) throws SQLException {
+    step(1, FAMILY);
+    String order =
+        "BEGIN; INSERT INTO k VALUES(7,'%1$s'); INSERT INTO line(k,v) VALUES(7,'%1$s'),(7,'%1$s'); INSERT INTO note(line) VALUES(last_insert_rowid()); COMMIT";
+    Shop.execute(trial.file(2), order.formatted("bob"));
+    trial.alone(1, order.formatted("ann"));
+    if (how.equals("stopped")) {
+      trial.node(2).kill();
+    } else {
+      trial.alone(2, "SELECT 1");
+    }
+    if (how.equals("changed again")) {
+      Shop.execute(trial.file(1), "UPDATE k SET v='anne'");
+      trial.node(1).catchUp();
+    }
+    trial.rest();
+  }
+
+  @Test
+  void row_replacedOnTwoNodes_keepsItsChildren() throws SQLException {
+    start();
+    step(1, FAMILY + "; INSERT INTO k VALUES(7,'ann'); INSERT INTO line(k,v) VALUES(7,'ann')");
+    Shop.execute(trial.file(1), "REPLACE INTO k VALUES(7,'anne')");
+    Shop.execute(trial.file(2), "REPLACE INTO k VALUES(7,'anna')");
+    trial.alone(1, "SELECT 1");
+    trial.rest();
+    assertThat(Shop.read(trial.file(3), OWNERS)).containsExactly(List.of("anna", "ann"));
   }
 
   @Test

@@ -141,6 +141,16 @@ final class KeysTrial implements AutoCloseable {
     }
   }
 
+  /** Has one node write, and get its rows ordered before any node applies them. */
+  void alone(int id, String script) throws SQLException {
+    Shop.execute(file(id), script);
+    for (int i = 0; i < 3; i++) {
+      now += 1_000;
+      node(id).send(now);
+      logs.commitAll(random);
+    }
+  }
+
   /** Replicates until all nodes are up and quiet. */
   void rest() throws SQLException {
     for (int round = 0; round < CALM_ROUNDS; round++) {

@@ -38,6 +38,10 @@ final class MigrationsTrial {
   private final Map<Integer, String> places = new HashMap<>();
   private final boolean faults;
   private final boolean backfills;
+
+  /** Otherwise it is a cluster from format 2 that has not switched. */
+  private final boolean keyBlocks;
+
   private final Set<SchemaRule> leftOut;
   private int installs;
   private long now;
@@ -46,6 +50,7 @@ final class MigrationsTrial {
     this.leftOut = Set.of(leftOut);
     this.random = new Random(seed);
     this.backfills = seed >= BACKFILLS_FROM;
+    this.keyBlocks = seed % 2 != 0;
     this.faults = random.nextInt(4) > 0;
   }
 
@@ -184,7 +189,8 @@ final class MigrationsTrial {
         RandomApplication application =
             new RandomApplication(id, file, random, backfills, trace::add);
         application.create();
-        nodes.add(new MigratingNode(id, file, logs, clock, pace, application).withKeyBlocks());
+        MigratingNode node = new MigratingNode(id, file, logs, clock, pace, application);
+        nodes.add(keyBlocks ? node.withKeyBlocks() : node);
       }
       nodes.forEach(MigratingNode::start);
       course.run();

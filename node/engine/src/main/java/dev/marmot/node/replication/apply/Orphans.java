@@ -1,0 +1,95 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowImage;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Two nodes have inserted different rows under one key that their applications supplied, so neither
+ * can move. What references the earlier row goes to the conflict log with it. Nodes may find
+ * different rows; each sends what it removes. Confined to one change set.
+ */
+final class Orphans {
+  private final WriterWindow window;
+  private final ChangeSet changes;
+  private final Collisions collisions;
+  private final int self;
+  private @Nullable Set<Long> arriving;
+
+  Orphans(WriterWindow window, ChangeSet changes, Collisions collisions, int self) {
+    this.window = window;
+    this.changes = changes;
+    this.collisions = collisions;
+    this.self = self;
+  }
+
+  /** Whether the image is of a row that was certainly new, and keeps its key. */
+  static boolean displaces(RowImage image) {
+    return image.ownership() != RowImage.KeyOwnership.NONE
+        && !image.movable()
+        && !image.tombstone();
+  }
+
+  /**
+   * Call before the rows of the change set are written.
+   *
+   * @param row whose image {@link #displaces} a row that its origin had not seen
+   */
+  void of(ReplicaRow row, boolean own) {
+    Optional<RowImage> earlier =
+        (own ? row.hidden() : row.stored())
+            .filter(it -> !it.tombstone() && !it.sameContent(row.image()));
+    if (earlier.isEmpty()) {
+      return;
+    }
+    Deque<ReplicaRow> found = new ArrayDeque<>(row.dependents());
+    if (!own && row.pending().isPresent() && row.colliders().isEmpty()) {
+      // This node's next change would bring the earlier row back, above the children of the later
+      // one.
+      collisions.lost(earlier.get(), self, Conflict.Reason.INSERTED_TWICE);
+      RowRules.store(row, changes.origin());
+      row.send();
+    }
+    while (!found.isEmpty()) {
+      ReplicaRow child = found.removeFirst();
+      if (child.stored().isPresent() && belongsToEarlier(child, own)) {
+        found.addAll(child.dependents());
+        remove(child);
+      }
+    }
+  }
+
+  private boolean belongsToEarlier(ReplicaRow child, boolean own) {
+    if (child.pending().isPresent()) {
+      return !own;
+    }
+    if (arriving == null) {
+      arriving = changes.rows().stream().map(RowImage::keyHash).collect(Collectors.toSet());
+    }
+    return !arriving.contains(child.image().keyHash()) && writer(child) != changes.origin();
+  }
+
+  private int writer(ReplicaRow row) {
+    WriterEntry writer = window.lastWriter(row.image().keyHash());
+    return writer == null ? 0 : writer.origin();
+  }
+
+  private void remove(ReplicaRow child) {
+    boolean pending = child.pending().isPresent();
+    collisions.orphaned(child.image(), pending ? self : writer(child));
+    child.delete();
+    if (pending) {
+      child.send();
+    } else {
+      child.resend();
+    }
+  }
+}
