@@ -118,6 +118,7 @@ final class Assembly {
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
     FirstStart first =
         new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
+    first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);

@@ -24,6 +24,10 @@ final class BlockPlacement {
   private final BlockTable blocks;
   private final BlockRule rule;
   private final long margin;
+
+  /** Before the cluster has begun, every node may be creating the same tables. */
+  private final boolean begun;
+
   private final Map<Long, Block> former;
   private final Map<String, Long> counters;
   private final Set<Long> placed = new HashSet<>();
@@ -31,8 +35,10 @@ final class BlockPlacement {
   /** Whether the file had the blocks of format 2, which other nodes may still use. */
   private final boolean switching;
 
-  BlockPlacement(Connection connection, BlockTable blocks, BlockRule rule, long margin)
+  BlockPlacement(
+      Connection connection, BlockTable blocks, BlockRule rule, long margin, boolean begun)
       throws SQLException {
+    this.begun = begun;
     this.connection = connection;
     this.blocks = blocks;
     this.rule = rule;
@@ -88,7 +94,10 @@ final class BlockPlacement {
 
   private Block first(TableSchema table, KeyBlocks.Cause cause, long used) {
     return switch (cause) {
-      case APPLICATION -> Block.ofSeeds(table.id(), table.name(), rule, used);
+      case APPLICATION ->
+          begun
+              ? Block.ofSeeds(table.id(), table.name(), rule, used)
+              : Block.above(table.id(), table.name(), rule, 0, used);
       case REPLICATION -> Block.above(table.id(), table.name(), rule, Block.SEEDS, used);
       case FIRST_START ->
           Block.above(

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -190,7 +191,12 @@ public final class KeyBlocks {
     }
     try (BlockTable blocks = new BlockTable(connection)) {
       BlockPlacement placement =
-          new BlockPlacement(connection, blocks, rule(connection).orElseThrow(), MARGIN);
+          new BlockPlacement(
+              connection,
+              blocks,
+              rule(connection).orElseThrow(),
+              MARGIN,
+              Objects.requireNonNull(state).get().position() >= 0);
       for (String name : new TreeSet<>(tables)) {
         boolean created = before.table(name).orElseThrow().id() == 0;
         placement.place(schema.table(name).orElseThrow(), created ? cause : Cause.FIRST_START);

@@ -57,6 +57,7 @@ public final class FirstStart implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile FirstContent own;
   private volatile String waitsFor = "";
+  private volatile Runnable whileWaiting = () -> {};
 
   // Confined to the thread.
   private Merger merger = new Merger() {};
@@ -143,6 +144,11 @@ public final class FirstStart implements AutoCloseable {
     return own.getAgreed() || own.getTaken();
   }
 
+  /** Sets what is done again and again while a node is missing. */
+  public void whileWaiting(Runnable task) {
+    whileWaiting = task;
+  }
+
   /** Compares, and begins when all agree; at once when that was long ago. */
   public void start(RaftNode raft, Begin begin) throws IOException {
     if (isOver()) {
@@ -209,6 +215,7 @@ public final class FirstStart implements AutoCloseable {
     }
     if (outcome instanceof Waiting waiting) {
       show("waiting for the first comparison: " + ContentDifferences.nodes(waiting.nodes()), false);
+      whileWaiting.run();
     } else if (outcome instanceof Differing differing) {
       withdraw();
       show(differing.why(), true);
