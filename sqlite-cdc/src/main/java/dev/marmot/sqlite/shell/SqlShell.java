@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import org.sqlite.ExtendedCommand;
 import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteLimits;
 import org.sqlite.core.DB;
 
 /** Runs statements as an application would, byte for byte. Confined to one thread. */
@@ -44,6 +45,9 @@ public final class SqlShell implements AutoCloseable {
     Connection connection = Extensions.connect(file.toUri().toString());
     try (Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA busy_timeout=5000");
+      // The driver's default is one megabyte.
+      ((SQLiteConnection) connection)
+          .setLimit(SQLiteLimits.SQLITE_LIMIT_SQL_LENGTH, SqlScript.MOST_MEBIBYTES << 20);
       return new SqlShell(connection, out);
     } catch (SQLException e) {
       connection.close();

@@ -102,7 +102,8 @@ class SqlShellTest implements SqlShell.RowOutput {
   }
 
   @Test
-  void endlessStatement_hitsTheLimit() throws Exception {
+  void largeStatement_runs_upToTheLimit() throws Exception {
+    assertThat(run("SELECT length('" + "a".repeat(2_000_000) + "')")).containsExactly("2000000");
     try (SqlShell shell = open()) {
       InputStream script =
           new SequenceInputStream(

@@ -40,10 +40,11 @@ record Environment(
   }
 
   /** Throws {@link IllegalArgumentException} when a file cannot be used. */
-  ClientTls clientTls() {
+  ClientTls clientTls(String host) {
     SystemAuthorities.install(variables);
     return new ClientTls(
-        variable("MARMOT_PANE_CA").map(file -> Authorities.watch(Path.of(file)).get()),
+        variable("MARMOT_PANE_CA")
+            .map(file -> Authorities.watch(Path.of(file)).get().forServer(host)),
         variable("MARMOT_CLIENT_CERT")
             .map(file -> KeyedCertificate.watch(Path.of(file), clientKey()).get()));
   }

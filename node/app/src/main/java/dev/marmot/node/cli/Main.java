@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -88,6 +89,14 @@ public final class Main implements Runnable {
     // gRPC logs through java.util.logging: everything goes where our own log goes.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
+    // The default prints to standard error, past the escaping of the log.
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, thrown) ->
+            LoggerFactory.getLogger("marmot")
+                .atError()
+                .addKeyValue("thread", thread.getName())
+                .setCause(thrown)
+                .log("uncaught exception"));
     // A node that comes back under its name at another address is not to be missed for long.
     Security.setProperty("networkaddress.cache.ttl", "2");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");

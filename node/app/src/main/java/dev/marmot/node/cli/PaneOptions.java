@@ -30,10 +30,13 @@ final class PaneOptions {
   PaneClient open(Environment environment) {
     String address = address();
     try {
+      Address node = Address.parse(address.replaceFirst("^https?://(.*?)/?$", "$1"));
       return PaneClient.open(
-          Address.parse(address.replaceFirst("^https?://(.*?)/?$", "$1")),
+          node,
           environment.authorization(),
-          address.startsWith("https://") ? Optional.of(environment.clientTls()) : Optional.empty());
+          address.startsWith("https://")
+              ? Optional.of(environment.clientTls(node.host()))
+              : Optional.empty());
     } catch (IllegalArgumentException e) {
       throw new ControlException(
           Kind.INVALID, "pane: " + e.getMessage() + " (got " + address + ")", e);

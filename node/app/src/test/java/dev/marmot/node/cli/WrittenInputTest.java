@@ -1,7 +1,9 @@
 package dev.marmot.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.KeyedCertificate;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -11,6 +13,8 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -73,7 +77,7 @@ class WrittenInputTest {
   }
 
   @Test
-  void certs_takeADurationAListAndAnUnderscore_andAreReadFromUtf16() throws IOException {
+  void certs_takeADurationAListAndAnUnderscore_andAreReadFromUtf16() throws Exception {
     String folder = "--dir=" + directory;
     marmot(0, "certs", "init", folder);
     marmot(0, "certs", "node", "1", folder, "--days", "2w", "--host", "my_app, 10.0.0.1");
@@ -85,6 +89,16 @@ class WrittenInputTest {
 
     assertThat(read.certificate().toString()).contains("my_app", "10.0.0.1");
     assertThat(Duration.between(Instant.now(), read.expires()).plusHours(1).toDays()).isEqualTo(14);
+    X509Certificate[] chain = {read.certificate()};
+    Authorities authorities = Authorities.watch(directory.resolve("ca.crt")).get();
+    authorities.forServer("MY_APP").trust().checkServerTrusted(chain, "UNKNOWN");
+    assertThatThrownBy(
+            () -> authorities.forServer("my_db").trust().checkServerTrusted(chain, "UNKNOWN"))
+        .hasMessageContaining("does not name my_db");
+    marmot(0, "certs", "init", folder + "/other");
+    Authorities other = Authorities.watch(directory.resolve("other/ca.crt")).get();
+    assertThatThrownBy(() -> other.forServer("my_app").trust().checkServerTrusted(chain, "UNKNOWN"))
+        .isInstanceOf(CertificateException.class);
   }
 
   @Test

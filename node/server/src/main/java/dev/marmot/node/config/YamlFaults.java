@@ -31,6 +31,10 @@ final class YamlFaults {
         context.matches(".*(quoted scalar|flow sequence|flow mapping|simple key|alias).*");
     Mark mark = unclosed ? start : problem;
     String line = text.lines().skip(mark.getLine()).findFirst().orElse("");
+    if (text.contains(":\u00A0")) {
+      return "line %d: a no-break space follows the colon; type an ordinary space"
+          .formatted(text.substring(0, text.indexOf(":\u00A0") + 1).lines().count());
+    }
     String cause = marked.getProblem();
     return "line %d, column %d: %s"
         .formatted(

@@ -83,6 +83,11 @@ public record Authorities(X509TrustManager trust) {
     }
   }
 
+  /** For connections to one server, whose name may have an underscore, as containers' names do. */
+  public Authorities forServer(String host) {
+    return host.contains("_") ? new Authorities(new ExactNameTrust(trust, host)) : this;
+  }
+
   /** For connections; without authorities those of the system count. */
   public static SSLContext context(Optional<KeyedCertificate> own, Optional<Authorities> trusted) {
     try {

@@ -145,6 +145,7 @@ class ConfigFileTest {
         List.of("shards:2\nfeed: true", "line 3", "space after the colon"),
         List.of("  shards: 2", "line 3", "unexpected colon"),
         List.of("bind: [::1]:8610", "line 3", "in quotes"),
+        List.of("shards:\u00A02\nfeed: true", "line 3", "no-break space"),
         List.of("cluster: @shop", "line 3", "needs quotes"),
         List.of("cluster: !shop a", "line 3", "needs quotes"),
         List.of("---\nshards: 2", "line 3", "second document"),
