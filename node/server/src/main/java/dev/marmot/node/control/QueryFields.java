@@ -4,7 +4,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
 import java.util.List;
 import java.util.function.Function;
@@ -61,9 +60,17 @@ final class QueryFields {
     return switch (field.getType()) {
       case UINT32 -> Integer.parseUnsignedInt(text);
       case UINT64 -> Long.parseLong(text);
-      case BOOL -> Booleans.parse(text);
+      case BOOL -> flag(text);
       case STRING -> text;
       default -> throw new IllegalStateException("no parameter can be " + field);
     };
+  }
+
+  /** Only the two words that the OpenAPI description allows. */
+  private static boolean flag(String text) {
+    if (!text.equals("true") && !text.equals("false")) {
+      throw new IllegalArgumentException("must be true or false");
+    }
+    return text.equals("true");
   }
 }

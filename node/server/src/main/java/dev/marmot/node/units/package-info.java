@@ -1,6 +1,6 @@
 /**
  * The one parser for each kind of value that operators write, shared by flags, the configuration
- * file, the environment and query parameters; and pauses between attempts. No threads.
+ * file and the environment; and pauses between attempts. No threads.
  *
  * <p>A form with two common meanings is refused rather than guessed, such as {@code 1M} for a
  * duration. Each parser throws an {@link IllegalArgumentException} that says what the value must
