@@ -8,14 +8,17 @@ import dev.marmot.node.feed.sink.SinkSpec;
 import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
 import dev.marmot.node.units.Sizes;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -57,7 +60,21 @@ public final class FeedOptions {
   }
 
   private Optional<Archive> archive(String option, Packing packing) {
-    return values.read(option, url -> new Archive(ObjectStore.at(url, environment), packing));
+    return values.read(
+        option, url -> new Archive(ObjectStore.at(encoded(url), environment), packing));
+  }
+
+  /** People write the blanks and non-ASCII letters of a {@code file://} URL as they are. */
+  private static String encoded(String url) {
+    return url.startsWith("file://")
+        ? Pattern.compile("[^!-~]+")
+            .matcher(url)
+            .replaceAll(
+                found ->
+                    HexFormat.of()
+                        .withPrefix("%")
+                        .formatHex(found.group().getBytes(StandardCharsets.UTF_8)))
+        : url;
   }
 
   private Packing packing() {

@@ -3,10 +3,17 @@ package dev.marmot.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.archive.Archive;
 import dev.marmot.node.feed.sink.SinkSpec;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -84,5 +91,15 @@ final class FeedOptionsTest {
     assertThat(config.raft().search()).contains(new Search(Search.Way.DNS, "shop", 9000, 3));
     assertThat(load("join", "dns:8610", "advertise", "me:8610").raft().join())
         .contains(new Address("dns", 8610));
+  }
+
+  @Test
+  void fileUrl_mayHaveBlanksAndNonAsciiLetters(@TempDir Path directory) throws IOException {
+    Files.createDirectory(Path.of(URI.create(directory.toUri() + "gr%C3%B6%C3%9Fe%20a")));
+
+    Archive archive =
+        FeedOptions.archive(directory.toUri() + "größe a", Optional.empty(), Map.of());
+
+    archive.store().checkUnused(); // throws for any other directory
   }
 }
