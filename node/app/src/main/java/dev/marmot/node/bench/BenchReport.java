@@ -1,11 +1,11 @@
 package dev.marmot.node.bench;
 
 import dev.marmot.node.start.Version;
+import dev.marmot.node.text.TextFiles;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -100,7 +100,7 @@ public record BenchReport(JsonObject setting, List<Measurement> measurements) {
    */
   public static BenchReport read(Path file) throws IOException {
     try {
-      JsonObject report = new JsonObject(Files.readString(file));
+      JsonObject report = new JsonObject(TextFiles.read(file));
       List<Measurement> measurements = new ArrayList<>();
       for (Object element : report.getJsonArray(MEASUREMENTS)) {
         JsonObject figure = (JsonObject) element;
