@@ -16,6 +16,7 @@ import java.util.Set;
  * What a merge knows about single rows, in TEMP tables, so that memory is bounded. Rows go by the
  * target's table number and canonical key. Confined to the transaction of the merge.
  */
+@SuppressWarnings("EnumOrdinal") // the numbers live in TEMP tables of one transaction
 final class MergeNotes implements AutoCloseable {
   private static final int NOTED_BITS = 1 << 24;
   private static final List<String> TABLES =
