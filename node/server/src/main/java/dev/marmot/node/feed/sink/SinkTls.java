@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -90,7 +91,10 @@ record SinkTls(Optional<Path> ca, Optional<Path> cert, Optional<Path> key) {
 
   /** Reason and remedy if a failure is one of TLS. */
   static Optional<String> explain(Throwable failure) {
-    List<Throwable> causes = Stream.iterate(failure, e -> e != null, Throwable::getCause).toList();
+    List<Throwable> causes = new ArrayList<>();
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      causes.add(cause);
+    }
     String reason = causes.get(causes.size() - 1).getMessage();
     if (causes.stream().anyMatch(CertPathBuilderException.class::isInstance)) {
       return Optional.of(
