@@ -24,6 +24,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -111,17 +112,30 @@ final class Leadership {
   CompletableFuture<Void> transfer(LogId shard, NodeId to) {
     return MemberCalls.ALIVE
         .call(peers.to(to), AliveRequest.getDefaultInstance(), ASK_TARGET)
-        .exceptionally(silent -> AliveReply.getDefaultInstance()) // the move reports it
+        .handle((target, silent) -> refusal(to, target, silent))
         .thenCompose(
-            target ->
-                target.getDrained()
-                    ? CompletableFuture.<Void>failedFuture(
-                        new ChangeException(
-                            Outcome.NOT_NOW,
-                            cannotMove(shard, to)
-                                + "it is drained; run `marmot rebalance`, which ends all drains and moves, or choose another node"))
-                    : move(shard, to))
+            refusal ->
+                refusal
+                    .map(
+                        why ->
+                            CompletableFuture.<Void>failedFuture(
+                                new ChangeException(Outcome.NOT_NOW, cannotMove(shard, to) + why)))
+                    .orElseGet(() -> move(shard, to)))
         .thenRun(() -> pinEverywhere(shard, to));
+  }
+
+  /** A transfer that cannot succeed would keep its log from committing until it times out. */
+  private Optional<String> refusal(
+      NodeId to, @Nullable AliveReply target, @Nullable Throwable silent) {
+    if (silent != null && members.voters(LogId.ORDER).contains(to)) {
+      return Optional.of(
+          "%s does not answer: %s; start it, or choose another node"
+              .formatted(to, Failures.reason(silent)));
+    }
+    return target != null && target.getDrained()
+        ? Optional.of(
+            "it is drained; run `marmot rebalance`, which ends all drains and moves, or choose another node")
+        : Optional.empty();
   }
 
   private void pinEverywhere(LogId log, NodeId to) {

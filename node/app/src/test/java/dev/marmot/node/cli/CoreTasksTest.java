@@ -53,21 +53,25 @@ class CoreTasksTest {
   }
 
   private void start(int id, Map<String, String> more) throws IOException {
-    Map<String, String> options = new HashMap<>(more);
-    options.putAll(
-        Map.of(
-            "node-id",
-            "" + id,
-            "db-path",
-            file(id).toString(),
-            "bootstrap",
-            founders,
-            "shards",
-            "1",
-            "insecure",
-            "true",
-            "feed",
-            "true"));
+    Map<String, String> options =
+        new HashMap<>(
+            Map.of(
+                "node-id",
+                "" + id,
+                "db-path",
+                file(id).toString(),
+                "bootstrap",
+                founders,
+                "shards",
+                "1",
+                "insecure",
+                "true",
+                "feed",
+                "true"));
+    options.putAll(more);
+    if (more.containsKey("join")) {
+      options.remove("bootstrap");
+    }
     RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), progress -> {});
     nodes.put(id, node);
     panes.put(
@@ -111,9 +115,9 @@ class CoreTasksTest {
     filesThatDiffer_areMerged();
     lostRow_isRestored_butNotUnderAnotherParent();
     drainedNode_isShown_andNamedByAMove();
+    lostDisk_isToldToJoin_andThatWorks();
     withoutAMajority_commandsEnd_andAdviseWhatWorks();
     cleanup_savesAndNamesWhatItDiscards();
-    lostDisk_isToldToJoin();
   }
 
   private void filesThatDiffer_areMerged() throws SQLException, IOException {
@@ -230,10 +234,24 @@ class CoreTasksTest {
     }
   }
 
-  private void lostDisk_isToldToJoin() throws IOException {
-    directory = Files.createDirectory(directory.resolve("new disk"));
+  private void lostDisk_isToldToJoin_andThatWorks() throws Exception {
+    stop(3);
+    assertThat(on(1, "move --shard 1 --to 3")).startsWith("3").contains("n3 does not answer");
+    Path before = directory;
+    directory = Files.createDirectory(before.resolve("new disk"));
     assertThatThrownBy(() -> start(3, Map.of()))
-        .hasMessageMatching(".*--join \\S+ --replace --advertise \\S+ in place of --bootstrap.*");
+        .hasMessageMatching(
+            ".*--join \\S+ --replace --bind \\S+ --advertise \\S+ in place of --bootstrap.*");
+    sql(3, "CREATE TABLE tags(k TEXT PRIMARY KEY, v)"); // the application was quicker
+    start(3, Map.of());
+    assertThatThrownBy(Objects.requireNonNull(nodes.get(3))::awaitTermination)
+        .hasMessageContaining("--join");
+    stop(3);
+    String[] addresses = founders.replaceAll("\\d@", "").split(",", -1);
+    start(3, Map.of("join", addresses[0], "replace", "true", "bind", addresses[2]));
+    Objects.requireNonNull(nodes.get(3)).control().awaitReady(SOON);
+    assertThat(sql(3, "SELECT v FROM tags WHERE k='t'")).isEqualTo("two");
+    directory = before;
   }
 
   @Test

@@ -11,7 +11,7 @@ import java.util.Optional;
 public final class StartCheck {
   /** All options that a member needs to come back without its raft logs. */
   public static final String REJOIN =
-      "start with --join and the raft address of another member, --replace, and this node's address in --advertise, in place of --bootstrap";
+      "start with --join and the raft address of another member, --replace, and this node's address in --bind, in place of --bootstrap";
 
   private StartCheck() {}
 

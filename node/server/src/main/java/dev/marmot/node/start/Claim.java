@@ -91,11 +91,12 @@ public final class Claim implements AutoCloseable {
             .findFirst()
             .map(
                 other ->
-                    "--join %s --replace --advertise %s in place of --bootstrap"
-                        .formatted(other.address(), config.member().address()))
+                    "--join %s --replace --bind %s --advertise %s in place of --bootstrap"
+                        .formatted(
+                            other.address(), config.raft().bind(), config.member().address()))
             .orElse(
-                "--join and the raft address of another member, --replace, and its own address in --advertise");
-    return ("cannot open %s: there is no such file; if this node has lost its disk, keep the application stopped and start with %s, which downloads the database;"
+                "--join and the raft address of another member, --replace, and its own address in --bind");
+    return ("cannot open %s: there is no such file; if this node has lost its disk, keep the application stopped, create the directory and start with %s, which downloads the database;"
             + " if all nodes have, see `marmot snapshot restore`; for a new cluster, let the application create it, or check the path")
         .formatted(config.database(), join);
   }

@@ -76,7 +76,8 @@ final class StartFile implements AutoCloseable {
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);
     String self = Integer.toString(config.self().value());
     boolean foreign = store.meta("node").filter(node -> !node.equals(self)).isPresent();
-    if (adopts || (newcomer && (foreign || !known))) {
+    boolean neverAgreed = FirstContents.read(store).isPresent() && !FirstContents.bound(store);
+    if (adopts || (newcomer && (foreign || !known || neverAgreed))) {
       store.close();
       Path kept = Adoption.keepAside(config.database(), Instant.now());
       log.atWarn().addKeyValue("copy", kept).log("replacing the file's rows with the cluster's");

@@ -81,7 +81,9 @@ public final class Startup {
     Optional<DescribeReply> cluster = found.cluster();
     NodeIdentity wanted = found.wanted();
     List<Member> members = found.members();
-    boolean newcomer = stored.isEmpty() && cluster.isPresent();
+    // A start that ended before its raft logs were opened has left an identity, and no member.
+    boolean newcomer =
+        cluster.isPresent() && (stored.isEmpty() || RatisNode.name(directory.raftLogs()).isEmpty());
     boolean fileLost = !Files.exists(config.database()) && (newcomer || stored.isPresent());
     if (fileLost) {
       file.download(newcomer, enrollment.others(members));

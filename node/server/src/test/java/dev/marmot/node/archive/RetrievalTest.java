@@ -76,6 +76,31 @@ final class RetrievalTest {
       assertThat(restore(Optional.of(Instant.now()), Optional.empty()).position()).isEqualTo(last);
       assertThat(rows("restored.db")).isEqualTo(rows("plain.db"));
     }
+    listedTime_restores_evenBeforeAGap();
+  }
+
+  private void listedTime_restores_evenBeforeAGap() throws Exception {
+    Holdings holdings =
+        new Archive(ObjectStore.at(directory + "/store", Map.of()), Packing.PLAIN).holdings();
+    StoredFile snapshot = holdings.snapshots().get(0);
+    Instant listed = holdings.reachTime(snapshot);
+    Files.createFile(
+        directory
+            .resolve("store")
+            .resolve(
+                new StoredFile(
+                        snapshot.history(),
+                        StoredFile.Sort.CHANGES,
+                        900,
+                        901,
+                        listed.plusSeconds(9),
+                        ".zst")
+                    .name()));
+    assertThat(restore(Optional.of(listed), Optional.empty()).position())
+        .isEqualTo(holdings.reach(snapshot));
+    assertThat(rows("restored.db")).isEqualTo(rows("plain.db"));
+    assertThatThrownBy(() -> restore(Optional.of(listed.plusSeconds(1)), Optional.empty()))
+        .hasMessageContaining("are not in it");
   }
 
   /** Waits until the store has everything that was committed, and returns that position. */
