@@ -269,7 +269,8 @@ final class LocalLogs {
       return transferNow(log, to)
           .thenCompose(
               failure ->
-                  timedOutEarly(failure, started)
+                  // Each attempt leaves a timer that would end the next one early.
+                  timedOutEarly(failure, started) && System.nanoTime() - deadlineNanos < 0
                       ? transfer(log, to, deadlineNanos)
                       : CompletableFuture.completedFuture(failure));
     }
