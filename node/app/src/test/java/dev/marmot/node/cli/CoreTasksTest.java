@@ -113,6 +113,7 @@ class CoreTasksTest {
   void threeTasks() throws Exception {
     founders = LocalPorts.choose(3).bootstrap(3);
     filesThatDiffer_areMerged();
+    keysChosenAfterTheMerge_doNotCollide();
     lostRow_isRestored_butNotUnderAnotherParent();
     drainedNode_isShown_andNamedByAMove();
     lostDisk_isToldToJoin_andThatWorks();
@@ -131,7 +132,7 @@ class CoreTasksTest {
         "INSERT INTO users VALUES(1,'ann'); INSERT INTO posts VALUES('a',1); INSERT INTO tags VALUES('t','one'),('u','x')");
     sql(
         2,
-        "INSERT INTO users VALUES(1,'bob'); INSERT INTO posts VALUES('b',1); INSERT INTO tags VALUES('t','two')");
+        "INSERT INTO users VALUES(1,'bob'),(5000,'far'); INSERT INTO posts VALUES('b',1); INSERT INTO tags VALUES('t','two')");
     for (int id = 1; id <= 3; id++) {
       start(id, Map.of());
     }
@@ -163,6 +164,20 @@ class CoreTasksTest {
           .contains("'bob'", "k='b'", "'dee'", "k='d'", "'two'")
           .hasLineCount(6);
     }
+  }
+
+  private void keysChosenAfterTheMerge_doNotCollide() throws SQLException {
+    for (int id = 1; id <= 3; id++) {
+      sql(
+          id,
+          "BEGIN;"
+              + "INSERT INTO users(name) VALUES('new %d');".formatted(id).repeat(20)
+              + "COMMIT");
+    }
+    assertThat(on(1, "barrier")).startsWith("0");
+    assertThat(sql(1, "SELECT count(*) FROM users WHERE name LIKE 'new%' OR name='far'"))
+        .isEqualTo("61");
+    assertThat(sql(1, "SELECT count(*) FROM __marmot_conflict")).isEqualTo("5");
   }
 
   private void lostRow_isRestored_butNotUnderAnotherParent() throws SQLException {

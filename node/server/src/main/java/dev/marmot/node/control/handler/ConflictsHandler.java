@@ -127,7 +127,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
     if (conflict.reason() == Conflict.Reason.ORPHANED) {
       throw ClusterFaults.invalid(
           cannot.formatted(
-              id, "the row that it references was not merged, and another row may have that key"));
+              id, "the row that it references has lost, and another row may have that key"));
     }
     boolean otherRow =
         conflict.reason() == Conflict.Reason.INSERTED_TWICE
