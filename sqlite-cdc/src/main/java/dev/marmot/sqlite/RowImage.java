@@ -36,7 +36,12 @@ public record RowImage(
     /** That of its origin. */
     OWN,
     /** That of another node. */
-    FOREIGN
+    FOREIGN;
+
+    /** From the two flags on the wire. */
+    public static KeyOwnership of(boolean own, boolean foreign) {
+      return foreign ? FOREIGN : own ? OWN : NONE;
+    }
   }
 
   /** An image of a table without key blocks. */

@@ -102,7 +102,8 @@ final class RowDecoder {
     boolean inserted = false;
     boolean resent = false;
     boolean movable = false;
-    RowImage.KeyOwnership ownership = RowImage.KeyOwnership.NONE;
+    boolean own = false;
+    boolean foreign = false;
     key.clear();
     values.clear();
     int outer = in.pushLimit(in.readRawVarint32());
@@ -116,10 +117,8 @@ final class RowDecoder {
         case (Row.INSERTED_FIELD_NUMBER << 3) | VARINT -> inserted = in.readBool();
         case (Row.RESENT_FIELD_NUMBER << 3) | VARINT -> resent = in.readBool();
         case (Row.MOVABLE_FIELD_NUMBER << 3) | VARINT -> movable = in.readBool();
-        case (Row.OWN_BLOCK_FIELD_NUMBER << 3) | VARINT ->
-            ownership = in.readBool() ? RowImage.KeyOwnership.OWN : ownership;
-        case (Row.FOREIGN_BLOCK_FIELD_NUMBER << 3) | VARINT ->
-            ownership = in.readBool() ? RowImage.KeyOwnership.FOREIGN : ownership;
+        case (Row.OWN_BLOCK_FIELD_NUMBER << 3) | VARINT -> own = in.readBool();
+        case (Row.FOREIGN_BLOCK_FIELD_NUMBER << 3) | VARINT -> foreign = in.readBool();
         default -> skip(in, tag);
       }
     }
@@ -136,7 +135,7 @@ final class RowDecoder {
         inserted,
         resent,
         movable,
-        ownership);
+        RowImage.KeyOwnership.of(own, foreign));
   }
 
   /** Most keys are one value, which needs no array. */

@@ -273,7 +273,8 @@ final class ChangeSetCodecTest {
                 row.getKeyHash(),
                 row.getInserted(),
                 row.getResent(),
-                row.getMovable()));
+                row.getMovable(),
+                RowImage.KeyOwnership.of(row.getOwnBlock(), row.getForeignBlock())));
       }
     }
     return rows;

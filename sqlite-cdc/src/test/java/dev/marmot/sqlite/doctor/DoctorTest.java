@@ -206,13 +206,8 @@ class DoctorTest {
     assertThat(whats(report, Level.NOTE))
         .anyMatch(w -> w.startsWith("table nokey: it declares no primary key: rows that nodes"))
         .anyMatch(w -> w.startsWith("table doc: the application chooses its keys: rows that two"))
-        .anyMatch(
-            w ->
-                w.startsWith("table auto: with several writers its keys come from separate blocks"))
-        .anyMatch(
-            w ->
-                w.startsWith(
-                    "table chosen: with several writers its keys come from separate blocks"))
+        .anyMatch(w -> w.startsWith("table auto: with several writers its keys come from separate"))
+        .anyMatch(w -> w.startsWith("table chosen: with several writers its keys come from"))
         .anyMatch(w -> w.startsWith("table gen: where two nodes give its UNIQUE columns the same"))
         .anyMatch(
             w -> w.startsWith("file: it is in journal mode delete; Marmot switches it to WAL"))

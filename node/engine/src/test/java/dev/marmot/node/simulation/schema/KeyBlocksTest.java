@@ -35,6 +35,8 @@ final class KeyBlocksTest {
   private static final String OWNERS = "SELECT k.v,line.v FROM line JOIN k ON k.id=line.k";
 
   @TempDir Path directory;
+
+  @SuppressWarnings("NullAway.Init") // each test starts it with its own rules
   private KeysTrial trial;
 
   private void start(Rule... leftOut) throws SQLException {

@@ -16,6 +16,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -210,7 +211,7 @@ final class KeysTrial implements AutoCloseable {
     assertThat(shop.linked).allMatch(links::contains);
     shop.told.forEach(
         (name, told) -> {
-          boolean kept = keys.get(name) == told.key();
+          boolean kept = Objects.equals(keys.get(name), told.key());
           assertThat(kept || overruns).as("%s keeps the key %d", name, told.key()).isTrue();
           count(kept ? "rows keep their key" : "rows are renumbered");
         });
