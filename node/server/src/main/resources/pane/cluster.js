@@ -6,7 +6,7 @@ import { bytes, count, duration, h, millis, name, rate, words } from "./text.js"
 const { useState } = globalThis.preactHooks;
 
 /** Whether leadership can be moved to a member. */
-export const canLead = (member) => member.reachable && !member.witness && !member.nonVoting;
+export const canLead = (member) => member.reachable && !member.witness && !member.nonVoting && !member.drained;
 
 function facts(member, told, history, due) {
   const known = (field, show) => (told[field] === undefined ? "–" : show(told[field]));
@@ -49,7 +49,7 @@ export function Member({ member, status, history, due, open }) {
     h("dl", { class: "facts number" }, facts(member, told, history, due).flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
     member.reason && h("p", { class: "problem bad" }, member.reason),
     h("div", { class: "actions" },
-      may("operator") && canLead(member) && !member.drained && h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
+      may("operator") && canLead(member) && h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
       may("admin") && status.database && member.node !== status.node &&
         h("button", { onClick: () => open({ kind: "remove", node: member.node }) }, "Remove")));
 }

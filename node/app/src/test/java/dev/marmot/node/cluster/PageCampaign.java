@@ -158,10 +158,17 @@ class PageCampaign {
         page.open("http://127.0.0.1:" + cluster.node(id).panePort() + "/");
         page.shows("#verdict.good", "2 nodes replicating. n1 is the primary.");
         assertThat(page.texts(".tag.role")).containsExactly("primary", "standby", "witness");
+        page.shows("#node-2 .drained", "drained");
+        page.shows(".logs thead", "n2 (drained)");
         assertThat(page.barriers()).as("barriers").isEmpty();
         page.unfold();
         page.picture("primary-seen-from-n" + id);
       }
+      page.find(".leads").click();
+      page.shows("dialog", "Choose the leader");
+      assertThat(page.texts("dialog button:disabled")).containsExactly("n1", "n2", "n3");
+      page.find("dialog button").click();
+      assertThat(cluster.node(1).post("/api/v1/rebalance").statusCode()).isEqualTo(200);
       cluster.node(1).kill();
       page.shows("#verdict", "n2 is the primary");
       assertThat(page.texts(".tag.role")).containsExactly("primary", "witness");
