@@ -59,8 +59,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The composition root: puts the parts of a node together. Confined to the thread that starts it.
@@ -70,7 +68,6 @@ import org.slf4j.LoggerFactory;
  * votes as somebody else; the replicator listens before the raft logs start to hand over entries.
  */
 final class Assembly {
-  private static final Logger log = LoggerFactory.getLogger(Assembly.class);
 
   private final NodeConfig config;
   private final NodeId self;

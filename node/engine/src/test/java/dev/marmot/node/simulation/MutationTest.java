@@ -41,8 +41,7 @@ final class MutationTest {
 
   /** Those of terms are left out in {@code PrimaryTermsTest}. */
   static Stream<Rule> rules() {
-    return Stream.of(Rule.values())
-        .filter(rule -> !Rule.ofTerms().contains(rule) && !Rule.ofKeyBlocks().contains(rule));
+    return Rule.ofLogs().stream();
   }
 
   @ParameterizedTest

@@ -12,7 +12,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -26,7 +25,7 @@ final class ScenarioTest {
   private static final Pattern PHRASE = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
 
   @ParameterizedTest
-  @EnumSource(Rule.class)
+  @MethodSource("rules")
   void rule_isWhatHoldsItsScriptTogether(Rule rule) {
     Script script = Script.parse(SourceTree.read(RULES.resolve(rule + ".txt")));
     Broken told = script.without().orElseThrow();
@@ -45,6 +44,16 @@ final class ScenarioTest {
     assertThat(script.play(Set.of())).as(script.reason()).isEmpty();
   }
 
+  static Set<Rule> rules() {
+    return Rule.ofLogs();
+  }
+
+  @Test
+  void everyRule_isLeftOutBySomeTest() {
+    assertThat(Stream.of(Rule.ofLogs(), Rule.ofTerms(), Rule.ofKeyBlocks()).flatMap(Set::stream))
+        .containsExactlyInAnyOrder(Rule.values());
+  }
+
   static List<Path> situations() {
     return SourceTree.files(path -> SCRIPTS.equals(Path.of(path).getParent()));
   }
@@ -53,7 +62,7 @@ final class ScenarioTest {
   void scriptsOfRules_areAboutRulesThatExist() {
     assertThat(SourceTree.files(path -> path.startsWith(RULES.toString())))
         .containsExactlyInAnyOrderElementsOf(
-            Stream.of(Rule.values()).map(rule -> RULES.resolve(rule + ".txt")).toList());
+            rules().stream().map(rule -> RULES.resolve(rule + ".txt")).toList());
   }
 
   @Test

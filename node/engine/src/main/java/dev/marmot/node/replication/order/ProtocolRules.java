@@ -177,6 +177,11 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** And it moves if one can. */
     INSERTS_ARE_REMEMBERED;
 
+    /** Those that the simulation of Raft and its scripts cover; the others need SQLite files. */
+    public static Set<Rule> ofLogs() {
+      return EnumSet.range(NEW_EPOCH_AT_START, RECORDS_OF_MEMBERS);
+    }
+
     /** Those that matter only where tables have key blocks. */
     public static Set<Rule> ofKeyBlocks() {
       return EnumSet.range(KEYS_FOLLOW, INSERTS_ARE_REMEMBERED);

@@ -240,35 +240,36 @@ public final class Origin {
     if (withholds) {
       return false;
     }
-    if (!options.allowed().test(WireFeature.KEY_BLOCKS) && captured.get().hasKeyBlocks()) {
-      if (awaitsFormat(now)) {
-        return false;
-      }
-      captured = captured.map(CapturedChanges::withoutKeyBlocks);
+    boolean unknown =
+        !options.allowed().test(WireFeature.KEY_BLOCKS) && captured.get().hasKeyBlocks();
+    if (unknown && awaitsFormat(now)) {
+      return false;
     }
+    send(unknown ? captured.get().withoutKeyBlocks() : captured.get(), standby, state, now);
+    return true;
+  }
+
+  private void send(CapturedChanges taken, boolean standby, ReplicaState state, long now) {
     if (rules.keep(Rule.SYNC_BEFORE_SENDING)) {
       store.sync(); // sent implies durable here
     }
-    CapturedChanges changes =
-        standby ? captured.get().with(List.of()) : withoutSent(captured.get());
+    CapturedChanges changes = standby ? taken.with(List.of()) : withoutSent(taken);
     boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
     boolean part = !changes.complete() && state.writers().hasOneWriter() && !standby;
     flight.add(
         cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part));
     continuing = part;
     number++; // not before: a number without a change set would be a gap for ever
-    capturedSeq = captured.get().maxSeq();
-    newest = captured.get().newest();
+    capturedSeq = taken.maxSeq();
+    newest = taken.newest();
     log.atDebug()
         .addKeyValue("changeSet", flight.getLast().id())
-        .addKeyValue("rows", captured.get().rows().size())
+        .addKeyValue("rows", taken.rows().size())
         .addKeyValue("bytes", flight.getLast().bytes())
         .addKeyValue("changeLogRow", capturedSeq)
         .log("captured");
-    countSplit(captured.get());
-    gatherUntil =
-        now + options.gatherMillis(captured.get().rows().size(), captured.get().complete());
-    return true;
+    countSplit(taken);
+    gatherUntil = now + options.gatherMillis(taken.rows().size(), taken.complete());
   }
 
   /** A new cluster needs a moment to learn that all its members know key blocks. */

@@ -166,7 +166,7 @@ final class ShardsHandler {
     }
     return ClusterFaults.told(raft.drain(target))
         .thenCompose(
-            done -> target.equals(self) ? CompletableFuture.completedFuture(done) : peers.refresh())
+            done -> target.equals(self) ? CompletableFuture.completedFuture(null) : peers.refresh())
         .thenApply(done -> DrainReply.newBuilder().setNode(asked).build());
   }
 
