@@ -4,6 +4,7 @@ hooks.c writes through the system's libsqlite3 to two copies of one file, with a
 are noisy, and so the noise meets both. Nothing else runs: a node puts the hooks into the file, and is stopped before.
 """
 import argparse
+import contextlib
 import os
 import shutil
 import sqlite3
@@ -14,6 +15,7 @@ from typing import NamedTuple
 
 from .. import command, compiling
 from ..cluster import Cluster, new_nodes
+from ..marker import MARKER
 from ..node import wait
 
 FILLED = 100_000
@@ -72,13 +74,19 @@ def hook(node, other):
 
 
 def hooked_tables(path):
-    """How many tables have Marmot's triggers."""
+    """How many of the application's tables have Marmot's triggers."""
     db = sqlite3.connect(f"file:{path}?mode=ro", uri=True, timeout=30)
     try:
         return db.execute("SELECT count(DISTINCT tbl_name) FROM sqlite_schema"
-                          " WHERE type='trigger' AND name LIKE '\\_\\_marmot%' ESCAPE '\\'").fetchone()[0]
+                          " WHERE type='trigger' AND name GLOB '__marmot*'"
+                          " AND tbl_name NOT GLOB '__marmot*'").fetchone()[0]
     finally:
         db.close()
+
+
+def _declaration(path):
+    with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as db:
+        return db.execute("SELECT sql FROM sqlite_schema WHERE name='item'").fetchone()[0]
 
 
 def sample(program, bases, home, workload, rows):
@@ -118,7 +126,7 @@ def bench(home, chosen):
     """All workloads; whether every one is within its bar."""
     program = compiling.compiled("measuring/hooks.c", os.path.join(home, "bench"), "-lsqlite3",
                                  needs="gcc libsqlite3-dev")
-    (node,) = new_nodes(home, 1)
+    node, _ = new_nodes(home, 2)  # a node that is alone has no key blocks
     node.create(SCHEMA)
     db = node.connect()
     for table in ("item", "person"):
@@ -131,6 +139,8 @@ def bench(home, chosen):
     found = [hooked_tables(plain), hooked_tables(node.db)]
     if found != [0, 3]:
         raise RuntimeError(f"{found} tables have hooks in the two files instead of [0, 3]")
+    if not chosen.hooked and MARKER not in _declaration(node.db):
+        raise RuntimeError("the tables have no key blocks")
     print(f"medians of {chosen.runs} runs; processor time tells more than the clock where others work, too")
     print(f"{'':<58}{'us per row, clock':>24}{'':>7}{'processor':>18}")
     print(f"{'':<58}{'plain':>8}{'hooks':>8}{'ratio':>8}{'bar':>7}{'plain':>9}{'hooks':>8}{'ratio':>8}")
