@@ -1,12 +1,15 @@
 package dev.marmot.node.bench;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.sample.LoadTable;
 import dev.marmot.sqlite.sample.ManyTables;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /** What Marmot's triggers and tables cost an application, against a plain file. Stateless. */
@@ -21,7 +24,7 @@ final class TriggerCosts {
     ManyTables hooked = new ManyTables(rig.folder().directory().resolve("tables-triggers.db"));
     plain.create();
     hooked.create();
-    SqliteReplicaStore.open(hooked.file(), StoreOptions.defaults("bench")).close();
+    installTriggers(hooked.file());
     return List.of(
         inserts(rig),
         compare(
@@ -35,6 +38,13 @@ final class TriggerCosts {
             plain,
             hooked),
         compare("60 tables: a prepared insert", ManyTables::preparedInsert, plain, hooked));
+  }
+
+  /** With key blocks, as on a node of a new cluster with three writers. */
+  private static void installTriggers(Path file) {
+    KeyPolicy.setForAll(file);
+    KeyOwner owner = new KeyOwner(1, Set.of(1, 2, 3));
+    SqliteReplicaStore.open(file, StoreOptions.defaults("bench").withKeysOf(owner)).close();
   }
 
   /** In turns; the best of each. */
@@ -55,7 +65,7 @@ final class TriggerCosts {
     Path hooked = rig.folder().directory().resolve("hooked.db");
     rig.create(plain);
     rig.create(hooked);
-    SqliteReplicaStore.open(hooked, StoreOptions.defaults("bench")).close();
+    installTriggers(hooked);
     int rows = rig.options().rows();
     long without = Long.MAX_VALUE;
     long with = Long.MAX_VALUE;
