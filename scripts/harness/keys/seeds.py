@@ -2,15 +2,17 @@
 import contextlib
 import sqlite3
 import time
+from functools import partial
 
 from ..failover.judge import Write
-from ..node import Node
+from ..node import Node, wait
 from .trial import Outcome, Trial
 
 KEYS = {"plain": "INTEGER PRIMARY KEY", "auto": "INTEGER PRIMARY KEY AUTOINCREMENT"}
 SEEDS = (1, 2, 3)
 DELAY = 2  # seconds; Marmot has replicated the empty table by then
 START = 50_000
+START_LIMIT = 5  # seconds; a barrier does not wait for a start value
 
 
 def seeds(trial: Trial) -> Outcome:
@@ -24,6 +26,8 @@ def seeds(trial: Trial) -> Outcome:
             expected += _seed(db, node.number)
             started = _set_start_values(db, node.number)
         trial.settle()
+        with contextlib.suppress(TimeoutError):  # reported below
+            wait(partial(_started, trial.nodes, started), "the start values", START_LIMIT, 0.2)
         problems += [f"{table} has the start value {START} from {node.name}, but its next key on {other.name} is {key}"
                      for table in started for other in trial.nodes if (key := _next_key(other, table)) <= START]
     tables = sorted({write.owner for write in expected})
@@ -60,6 +64,10 @@ def _set_start_values(db: sqlite3.Connection, number: int) -> list[str]:
         INSERT INTO restarted_{number}(name) VALUES('first');
         UPDATE sqlite_sequence SET seq = {START} WHERE name = 'restarted_{number}'""")
     return [f"started_{number}", f"restarted_{number}"]
+
+
+def _started(nodes: list[Node], tables: list[str]) -> bool:
+    return all(_next_key(node, table) > START for node in nodes for table in tables)
 
 
 def _next_key(node: Node, table: str) -> int:
