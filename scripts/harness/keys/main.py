@@ -16,7 +16,7 @@ from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "jupyterhub": Hub().check, "datasette": Datasette().check, "sequelize": Sequelize().check,
-    "stopped": outages.stopped, "killed": outages.killed, "bootstrap": outages.bootstrap,
+    "stopped": outages.stopped, "killed": outages.killed, "bootstrap": outages.bootstrap, "blank": outages.blank,
     "rebuild": collisions.rebuild, "overrun": collisions.overrun, "growth": growth.growth, "seeds": seeds.seeds}
 
 
@@ -27,13 +27,13 @@ Inserts on all three nodes of a new cluster with default options, into tables wh
 
 Every acknowledged row must keep its key and its owner:
   jupyterhub, datasette, sequelize  an active copy of the application on each node
-  stopped, killed  {outages.ORDERS:,} orders with lines on each node while Marmot does not run
-  bootstrap        while the cluster waits for its last node
-  growth           the nodes take turns; at most {growth.MOST_KEYS_PER_ROW} keys per row
-  seeds            a migration's rows get 1, 2, 3, and a start value holds on all nodes
+  stopped, killed   {outages.ORDERS:,} orders with lines on each node while Marmot does not run
+  bootstrap, blank  while the cluster waits for its last node; blank begins without tables
+  growth            the nodes take turns; at most {growth.MOST_KEYS_PER_ROW} keys per row
+  seeds             a migration's rows get 1, 2, 3, and a start value holds on all nodes
 A row may be renumbered, but must keep its owner:
-  rebuild          around a table rebuild
-  overrun          statements of many rows, with child rows and a join table
+  rebuild           around a table rebuild
+  overrun           statements of many rows, with child rows and a join table
 
 The applications need npm, and Sequelize a C++ compiler and SQLite's headers. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
