@@ -324,6 +324,29 @@
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>**/package-info.class</exclude>
+                    <!-- Packages that no class in use refers to. -->
+                    <exclude>com/dynatrace/hash4j/consistent/*</exclude>
+                    <exclude>com/fasterxml/jackson/core/filter/*</exclude>
+                    <exclude>com/google/common/escape/*</exclude>
+                    <exclude>io/micrometer/core/aop/*</exclude>
+                    <exclude>io/micrometer/core/instrument/dropwizard/*</exclude>
+                    <exclude>io/netty/channel/local/*</exclude>
+                    <exclude>io/netty/channel/oio/*</exclude>
+                    <exclude>io/netty/channel/socket/oio/*</exclude>
+                    <exclude>io/netty/handler/codec/http/cors/*</exclude>
+                    <exclude>io/netty/handler/codec/serialization/*</exclude>
+                    <exclude>io/netty/handler/codec/socks/*</exclude>
+                    <exclude>io/netty/handler/ipfilter/*</exclude>
+                    <exclude>io/netty/handler/pcap/*</exclude>
+                    <exclude>io/prometheus/metrics/core/metrics/*</exclude>
+                    <exclude>io/smallrye/common/expression/*</exclude>
+                    <exclude>io/smallrye/common/function/*</exclude>
+                    <exclude>io/smallrye/common/net/*</exclude>
+                    <exclude>org/wildfly/common/archive/*</exclude>
+                    <exclude>org/wildfly/common/context/*</exclude>
+                    <exclude>org/wildfly/common/function/*</exclude>
+                    <exclude>org/wildfly/common/ref/*</exclude>
+                    <exclude>org/wildfly/common/rpc/*</exclude>
                     <!-- Annotations that only compilers read. -->
                     <exclude>android/annotation/**</exclude>
                     <exclude>javax/annotation/**</exclude>

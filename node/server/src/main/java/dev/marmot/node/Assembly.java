@@ -100,10 +100,7 @@ final class Assembly {
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
-    ConflictRetention retention =
-        store.kept().archiveConflicts(directory.conflicts(), config.retained()::conflictBytes);
-    parts.add(new ConflictArchiver(self, retention)).start();
-    store.kept().keepWritersAfter(-1); // until the members have reported what they need
+    retain(store, directory);
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
     ClusterFormat format = new ClusterFormat(identity.getFormat(), directory::format);
     Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
@@ -125,7 +122,6 @@ final class Assembly {
     handlers.putAll(rows.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     handlers.putAll(dealer.handlers());
-
     Availability availability = new Availability(config, parts, replicator);
     handlers.putAll(availability.handlers());
     handlers.putAll(proxy.handlers());
@@ -156,6 +152,13 @@ final class Assembly {
     Opened opened =
         new Opened(directory, prepared, first, rows, readings, schemas, feed, availability);
     return serve(node, opened, late, meters);
+  }
+
+  private void retain(SqliteReplicaStore store, NodeDirectory directory) throws IOException {
+    ConflictRetention retention =
+        store.kept().archiveConflicts(directory.conflicts(), config.retained()::conflictBytes);
+    parts.add(new ConflictArchiver(self, retention)).start();
+    store.kept().keepWritersAfter(-1); // until the members have reported what they need
   }
 
   /** What had to be there before the node listens. Immutable. */
@@ -212,20 +215,7 @@ final class Assembly {
             verify::start,
             conflicts::start,
             leftOut::start);
-    parts
-        .add(first)
-        .start(
-            raft,
-            (agreed, take) -> {
-              if (!first.isOver()) {
-                opened.rows().keep(agreed, take);
-              }
-              takePart(raft, first, agreed);
-              replicator.start(raft, () -> leadsOrderLog(raft));
-              opened.rows().allowWritesLater(failed);
-              later.forEach(Runnable::run);
-              opened.feed().start();
-            });
+    replicateOnceAgreed(node, opened, later);
     admission.ifPresent(Admission::start);
     health.start();
     parts.add(history).start(control::members);
@@ -233,6 +223,27 @@ final class Assembly {
     meters.beforePush(control::metrics);
     proxy.start(node, meters, parts);
     return control;
+  }
+
+  /**
+   * @param later what starts with the replication
+   */
+  private void replicateOnceAgreed(NodeParts node, Opened opened, List<Runnable> later)
+      throws IOException {
+    RaftNode raft = node.raft();
+    FirstStart first = parts.add(opened.first());
+    first.start(
+        raft,
+        (agreed, take) -> {
+          if (!first.isOver()) {
+            opened.rows().keep(agreed, take);
+          }
+          takePart(raft, first, agreed);
+          node.replicator().start(raft, () -> leadsOrderLog(raft));
+          opened.rows().allowWritesLater(failed);
+          later.forEach(Runnable::run);
+          opened.feed().start();
+        });
   }
 
   private Meters meters(Replicator replicator, LateParts late) {

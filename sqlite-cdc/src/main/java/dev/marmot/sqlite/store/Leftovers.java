@@ -3,11 +3,13 @@ package dev.marmot.sqlite.store;
 import dev.marmot.sqlite.HeldRow;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
@@ -83,6 +85,10 @@ public final class Leftovers {
               return true;
             });
       }
+      if (!OwnTable.HELD_BACK.exists(file)) {
+        unsentOfFormatOne(file, visitor);
+        return;
+      }
       if (OwnTable.CHANGE_LOG.exists(file)) {
         unsent(file, visitor);
       }
@@ -105,19 +111,35 @@ public final class Leftovers {
           (seq, id, row) -> {
             TableSchema table = tables.get(id);
             if (table != null) {
-              visitor.unsent(
-                  new RowImage(
-                      table.shape(),
-                      log.key(row, RowReader.keyArity(table)),
-                      List.of(),
-                      true,
-                      false,
-                      0));
+              visitor.unsent(keyOnly(table, log.key(row, RowReader.keyArity(table))));
             }
             return true;
           };
       log.heldBack((seq, id, row) -> seq <= sent && tell.visit(seq, id, row));
       log.tail(sent, tell);
     }
+  }
+
+  /** Its change log has no marks, and it knows neither oversized rows nor schema changes. */
+  private static void unsentOfFormatOne(Connection file, Visitor visitor) throws SQLException {
+    for (TableSchema table :
+        OwnTable.CHANGE_LOG.exists(file)
+            ? new SchemaReader().read(file).all()
+            : List.<TableSchema>of()) {
+      try (Query log =
+          new Query(
+              file,
+              """
+    SELECT * FROM main.__marmot_change_log WHERE tbl<>0 AND abs(tbl)=?1 AND seq>(SELECT ifnull(max(max_seq),0)
+    FROM main.__marmot_last WHERE file=(SELECT file FROM main.__marmot_state)) ORDER BY seq""")) {
+        log.bind(1, table.id())
+            .forEach(
+                row -> visitor.unsent(keyOnly(table, row.values(2, RowReader.keyArity(table)))));
+      }
+    }
+  }
+
+  private static RowImage keyOnly(TableSchema table, List<SqliteValue> key) {
+    return new RowImage(table.shape(), key, List.of(), true, false, 0);
   }
 }

@@ -238,6 +238,8 @@ class ReadOnlyCommandsTest {
     sql(database, "INSERT INTO notes VALUES(2, 'replicated')");
     assertThat(marmot("snapshot save $dir/backup.db" + pane, database)).as("%s", output).isZero();
     assertThat(marmot("barrier" + pane, database)).as("%s", output).isZero();
+    // Its marker has the node write what it has only noted in memory about the insert.
+    assertThat(marmot("verify" + pane, database)).as("%s", output).isZero();
     List<String> lines = new ArrayList<>(List.of("doctor $db"));
     ASK_A_NODE.forEach(line -> lines.add(line + pane));
     for (String line : lines) {

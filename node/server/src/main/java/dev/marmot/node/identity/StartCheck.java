@@ -85,20 +85,7 @@ public final class StartCheck {
               + " start it with its previous cluster and bootstrap, or run `marmot cleanup` on it");
     }
     if (stored.isEmpty() && file.began()) {
-      String stands =
-          file.position() >= 0
-              ? "is at position " + file.position()
-              : "was compared at the first start of its cluster";
-      return Optional.of(
-          cannot
-              + "%s %s, but directory %s is new: the raft logs are lost, and a"
-                  .formatted(file.path(), stands, directory)
-              + " node must not vote without them; give the previous directory as raft-path; or,"
-              + " if other members still run, "
-              + REJOIN
-              + "; or,"
-              + " if the raft logs of all nodes are lost, run `marmot cleanup` on the file of"
-              + " each and start all as before, where files differ with --merge-into or --seed-from");
+      return Optional.of(cannot + lostLogs(directory, file));
     }
     if (stored.isPresent() && stored.get().getFile() != file.file()) {
       return Optional.of(
@@ -110,6 +97,21 @@ public final class StartCheck {
                   .formatted(file.path(), directory));
     }
     return Optional.empty();
+  }
+
+  private static String lostLogs(Path directory, FileFacts file) {
+    String stands =
+        file.position() >= 0
+            ? "is at position " + file.position()
+            : "was compared at the first start of its cluster";
+    return "%s %s, but directory %s is new: the raft logs are lost, and a"
+            .formatted(file.path(), stands, directory)
+        + " node must not vote without them; give the previous directory as raft-path; or,"
+        + " if other members still run, "
+        + REJOIN
+        + "; or,"
+        + " if the raft logs of all nodes are lost, run `marmot cleanup` on the file of"
+        + " each and start all as before, where files differ with --merge-into or --seed-from";
   }
 
   /** Why a directory cannot be used by this kind of node; empty when it can. */
