@@ -1,4 +1,6 @@
-/** Text at the edges of the process: files that people write, and output that they read. No threads. */
+/**
+ * Text at the edges of the process: files that people write, and output that they read. No threads.
+ */
 @NullMarked
 package dev.marmot.node.text;
 
