@@ -1,10 +1,12 @@
 """One copy of an application beside one SQLite file. Several copies can run at the same time."""
 import abc
+import argparse
 import contextlib
 import os
 import signal
 import socket
 import subprocess
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
@@ -19,6 +21,14 @@ PASSWORD = "only-for-this-check-1"
 START_LIMIT = 180  # seconds
 STOP_LIMIT = 30  # seconds
 COMMAND_LIMIT = 300  # seconds
+
+
+def add_options(parser: argparse.ArgumentParser) -> None:
+    """The options of every command that runs applications."""
+    parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
+                        help="where programs other than Python packages are kept between runs (%(default)s)")
+    parser.add_argument("--first-port", type=int, default=31000, metavar="PORT",
+                        help="nodes and applications listen on free loopback ports from here on (%(default)s)")
 
 
 def unused_ports(first: int) -> Iterator[int]:

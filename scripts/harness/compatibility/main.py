@@ -1,14 +1,13 @@
 """The command scripts/check-applications."""
 import argparse
 import sys
-import tempfile
 import time
 from pathlib import Path
 
 from .. import command
 from ..migrating.single_writer import print_problems
 from .chroma import Chroma
-from .driver import Driver
+from .driver import Driver, add_options
 from .gitea import Gitea
 from .huey import Huey
 from .jupyterhub import JupyterHub
@@ -31,10 +30,7 @@ Needs the built jar, Go, npm, Maven, Git, and micromamba for Gitea. See docs/int
 Exit code 0: no application behaves differently on the cluster.""")
     parser.add_argument("--only", action="append", metavar="NAME", choices=[driver.name for driver in DRIVERS],
                         help="check this application; can be repeated (all: %(choices)s)")
-    parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
-                        help="where programs other than Python packages are kept between runs (%(default)s)")
-    parser.add_argument("--first-port", type=int, default=31000, metavar="PORT",
-                        help="nodes and applications listen on free loopback ports from here on (%(default)s)")
+    add_options(parser)
     return parser
 
 

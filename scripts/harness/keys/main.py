@@ -3,12 +3,12 @@ import argparse
 import http.client
 import sqlite3
 import sys
-import tempfile
 import time
 from pathlib import Path
 from typing import Callable
 
 from .. import command
+from ..compatibility.driver import add_options
 from ..migrating.single_writer import print_problems
 from . import collisions, growth, outages, seeds
 from .applications import Datasette, Hub, Sequelize
@@ -37,10 +37,7 @@ A row may be renumbered, but must keep its owner:
 
 The applications need npm, and Sequelize a C++ compiler and SQLite's headers. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
-    parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
-                        help="where programs other than Python packages are kept between runs (%(default)s)")
-    parser.add_argument("--first-port", type=int, default=31000, metavar="PORT",
-                        help="nodes and applications listen on free loopback ports from here on (%(default)s)")
+    add_options(parser)
     return parser
 
 
