@@ -33,8 +33,10 @@ class ChecksumMismatchCampaign {
       ALTER TABLE new__t RENAME TO t;
       COMMIT;
       """;
+
+  /** Key blocks add a word to the local text of the table. */
   private static final String CONTENT =
-      "SELECT sql FROM sqlite_schema WHERE name='t'; SELECT * FROM t;";
+      "SELECT replace(sql,' AuToInCrEmEnT','') FROM sqlite_schema WHERE name='t'; SELECT * FROM t;";
 
   @Test
   void follower_savesItsTable_andTakesTheAuthors(@TempDir Path directory) throws Exception {
