@@ -44,7 +44,8 @@ def _upgrade(cluster: Cluster, node: Node, oracle: Oracle) -> None:
         oracle.write(author, f"CREATE TABLE by_{author.number}_after_{node.number}(id INTEGER PRIMARY KEY)")
         barrier(author)
     wait(lambda: len(node.conflicts()) > len(before), "the new conflict", 30)
-    if lost := [old for old in before if old not in node.conflicts()]:
+    after = node.conflicts()  # a later release may add fields
+    if lost := [old for old in before if not any(old.items() <= new.items() for new in after)]:
         raise RuntimeError(f"{node.name} lost the conflicts {lost}")
 
 
