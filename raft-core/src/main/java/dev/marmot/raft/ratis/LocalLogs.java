@@ -272,7 +272,7 @@ final class LocalLogs {
                   // Each attempt leaves a timer that would end the next one early.
                   timedOutEarly(failure, started) && System.nanoTime() - deadlineNanos < 0
                       ? transfer(log, to, deadlineNanos)
-                      : CompletableFuture.completedFuture(failure));
+                      : awaitElection(log, to, failure, deadlineNanos));
     }
     return CompletableFuture.runAsync(() -> {}, SOON)
         .thenCompose(later -> transfer(log, to, deadlineNanos));
@@ -283,6 +283,22 @@ final class LocalLogs {
     return failure != null
         && failure.contains("TIMED_OUT")
         && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos) < TRANSFER_MILLIS - 100;
+  }
+
+  /**
+   * Such a timer can also fire after this node has stepped down, and before it knows its successor.
+   */
+  private CompletableFuture<@Nullable String> awaitElection(
+      LogId log, @Nullable NodeId to, @Nullable String failure, long deadlineNanos) {
+    if (to == null || failure == null || !failure.contains("is not the leader")) {
+      return CompletableFuture.completedFuture(failure);
+    }
+    Optional<NodeId> leader = leader(log);
+    if (leader.isPresent() || System.nanoTime() - deadlineNanos > 0) {
+      return CompletableFuture.completedFuture(leader.equals(Optional.of(to)) ? null : failure);
+    }
+    return CompletableFuture.runAsync(() -> {}, SOON)
+        .thenCompose(later -> awaitElection(log, to, failure, deadlineNanos));
   }
 
   private CompletableFuture<@Nullable String> transferNow(LogId log, @Nullable NodeId to) {
