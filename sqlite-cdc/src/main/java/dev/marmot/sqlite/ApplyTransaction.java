@@ -123,6 +123,11 @@ public interface ApplyTransaction extends AutoCloseable {
   /** Forgets writer entries below this position. */
   void windowStart(long position);
 
+  /** Whether a declared foreign key leads to the image's table. */
+  default boolean isReferenced(RowImage image) {
+    return false;
+  }
+
   void position(long term, long index);
 
   /** {@link System#nanoTime} of when the write lock was taken; waiting for it came before. */

@@ -23,6 +23,7 @@ import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.table.RowsRead;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -140,6 +141,13 @@ public final class SqliteTransaction implements ApplyTransaction {
           TableWriter table = side.tables().named(image.table());
           return table == null ? List.of() : table.references().in(image.shape());
         });
+  }
+
+  @Override
+  public boolean isReferenced(RowImage image) {
+    return side.tables().schema().tables().values().stream()
+        .flatMap(table -> table.references().stream())
+        .anyMatch(reference -> Sql.fold(reference.table()).equals(Sql.fold(image.table())));
   }
 
   @Override

@@ -133,6 +133,7 @@ public final class RowRules {
       if (Orphans.displaces(image)
           && window.isUnseen(changes, image, rules)
           && window.forgotten(changes, image).isEmpty()
+          && tx.isReferenced(image)
           && rules.keep(Rule.ORPHANS_LEAVE)) {
         orphans.of(step.row(), own);
       }

@@ -271,6 +271,20 @@ final class KeyBlocksTest {
   }
 
   @Test
+  void suppliedKey_ofAnUnreferencedTable_isNotSentBackWithAnOlderValue() throws SQLException {
+    start();
+    step(1, "CREATE TABLE lone(id INTEGER PRIMARY KEY, v)");
+    Shop.execute(trial.file(2), "INSERT INTO lone VALUES(7,'bob')");
+    trial.alone(1, "INSERT INTO lone VALUES(7,'ann')");
+    trial.node(1).catchUp();
+    trial.alone(1, "UPDATE lone SET v='anne'");
+    trial.node(2).catchUp();
+    trial.rest();
+
+    assertThat(Shop.read(trial.file(3), "SELECT v FROM lone")).containsExactly(List.of("bob"));
+  }
+
+  @Test
   void row_replacedOnTwoNodes_keepsItsChildren() throws SQLException {
     start();
     step(1, FAMILY + "; INSERT INTO k VALUES(7,'ann'); INSERT INTO line(k,v) VALUES(7,'ann')");
