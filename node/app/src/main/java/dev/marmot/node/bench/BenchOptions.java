@@ -12,9 +12,11 @@ import java.util.Set;
  * @param rowBytes of text in each row
  * @param seconds that each measurement of the delay lasts
  * @param rows in each load
+ * @param largeRows in the large transaction
  * @param tables over which they are spread
  * @param databaseRows that the files have before
  * @param tls whether the nodes speak TLS to each other
+ * @param rqlite its server, to compare with
  * @param program how to start a {@code marmot} process, without its arguments
  */
 public record BenchOptions(
@@ -25,9 +27,11 @@ public record BenchOptions(
     int rowBytes,
     int seconds,
     int rows,
+    int largeRows,
     int tables,
     int databaseRows,
     boolean tls,
+    Optional<Path> rqlite,
     List<String> program) {
   public BenchOptions {
     scenarios = Set.copyOf(scenarios);

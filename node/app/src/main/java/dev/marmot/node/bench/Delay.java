@@ -162,14 +162,19 @@ final class Delay {
   }
 
   private static long[] arrivals(Rig rig, int node, long first, int commits) {
-    long[] arrivals = new long[commits];
     try (LoadTable table = rig.open(node)) {
-      for (int next = 0; next < commits; ) {
-        long newest = Rig.await(table, 1, first + next);
-        long now = System.nanoTime();
-        while (next < commits && first + next <= newest) {
-          arrivals[next++] = now;
-        }
+      return arrivals(table, 1, first, commits);
+    }
+  }
+
+  /** When each of a writer's next rows is first seen. */
+  static long[] arrivals(LoadTable table, int writer, long first, int commits) {
+    long[] arrivals = new long[commits];
+    for (int next = 0; next < commits; ) {
+      long newest = Rig.await(table, writer, first + next);
+      long now = System.nanoTime();
+      while (next < commits && first + next <= newest) {
+        arrivals[next++] = now;
       }
     }
     return arrivals;

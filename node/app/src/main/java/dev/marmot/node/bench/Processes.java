@@ -58,7 +58,7 @@ final class Processes {
             "idle: processor time of a node",
             100 * taken / WATCHED.toNanos(),
             Unit.PERCENT_OF_A_CORE));
-    Optional<List<String>> status = status(nodes.get(0));
+    Optional<List<String>> status = status(nodes.get(0).process().pid());
     if (status.isPresent()) {
       double resident = number(status.get(), "VmRSS") / KIB;
       found.add(Measurement.of("idle: resident memory", resident, Unit.MEBIBYTES));
@@ -70,10 +70,7 @@ final class Processes {
   }
 
   static List<Measurement> restart(Rig rig) throws IOException, InterruptedException {
-    LocalNode victim = rig.cluster().nodes().get(rig.options().nodes() - 1);
-    victim.kill();
-    victim.startAgain();
-    double took = rig.cluster().awaitReady(victim).toNanos() / 1e6;
+    double took = new MarmotContender(rig).restart(rig.options().nodes()).toNanos() / 1e6;
     return List.of(
         Measurement.of(
             "ready again after kill -9", took, Unit.MILLISECONDS, emptyMillis(rig.options())));
@@ -161,12 +158,16 @@ final class Processes {
 
   /** Empty where that is not Linux. */
   static OptionalDouble residentMebibytes(LocalNode node) throws IOException {
-    return status(node).stream().mapToDouble(lines -> number(lines, "VmRSS") / KIB).findAny();
+    return residentMebibytes(node.process().pid());
+  }
+
+  static OptionalDouble residentMebibytes(long pid) throws IOException {
+    return status(pid).stream().mapToDouble(lines -> number(lines, "VmRSS") / KIB).findAny();
   }
 
   /** What Linux says of a process; empty elsewhere. */
-  private static Optional<List<String>> status(LocalNode node) throws IOException {
-    Path file = Path.of("/proc", Long.toString(node.process().pid()), "status");
+  private static Optional<List<String>> status(long pid) throws IOException {
+    Path file = Path.of("/proc", Long.toString(pid), "status");
     return Files.exists(file) ? Optional.of(Files.readAllLines(file)) : Optional.empty();
   }
 

@@ -10,6 +10,10 @@ public enum Scenario {
   HOOKS,
   /** What nodes take that have nothing to do. */
   IDLE,
+  /**
+   * Latency at random intervals, bulk load, memory afterwards and restart; the baseline is rqlite.
+   */
+  HEADLINE,
   /** From a commit on one node until its row can be read on all others. */
   DELAY,
   /** Many rows from one node, in transactions of different size, until all have them. */
@@ -22,6 +26,8 @@ public enum Scenario {
   CATCHUP,
   /** A node without a file joins the cluster, until it is ready. */
   JOIN,
+  /** One large transaction into a table with four random indexes. */
+  LARGE,
   /** What the HTTP proxy adds to reads and writes, and what a large upload costs. */
   PROXY,
   /** The pause of writes when the primary hands over, and when it falls silent. */

@@ -6,6 +6,7 @@ import dev.marmot.node.bench.BenchReport;
 import dev.marmot.node.bench.RunningBench;
 import dev.marmot.node.bench.Scenario;
 import dev.marmot.node.control.PaneClient;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Spec;
 @Command(
     description =
         "Benchmarks a temporary cluster on this machine. Each result is shown beside a"
-            + " baseline without Marmot. Takes about five minutes; keep the machine otherwise"
+            + " baseline without Marmot. Takes about eight minutes; keep the machine otherwise"
             + " idle.",
     mixinStandardHelpOptions = true)
 final class BenchCommand implements Callable<Integer> {
@@ -73,6 +74,19 @@ final class BenchCommand implements Callable<Integer> {
       defaultValue = "100000",
       description = "Rows per bulk load, 1000 to 10000000; default 100000.")
   private int rows;
+
+  @Option(
+      names = "--large-rows",
+      paramLabel = "N",
+      defaultValue = "300000",
+      description = "Rows of the large transaction, 1000 to 10000000; default 300000.")
+  private int largeRows;
+
+  @Option(
+      names = "--rqlite",
+      paramLabel = "FILE",
+      description = "An rqlited program, which becomes the baseline of headline.")
+  private @Nullable Path rqlite;
 
   @Option(
       names = "--tables",
@@ -151,6 +165,10 @@ final class BenchCommand implements Callable<Integer> {
     checkSizes();
     within("--seconds", seconds, 1, 3600);
     within("--compare", earlier.size(), 0, 2);
+    if (rqlite != null && !(Files.isRegularFile(rqlite) && Files.isExecutable(rqlite))) {
+      throw new ParameterException(
+          spec.commandLine(), "--rqlite: must be the executable file rqlited (got " + rqlite + ")");
+    }
     if (sweep != null) {
       return sweep(sweep);
     }
@@ -185,7 +203,15 @@ final class BenchCommand implements Callable<Integer> {
     List<String> foreign =
         running
             ? List.of(
-                "--nodes", "--shards", "--tables", "--database-rows", "--sweep", "--dir", "--tls")
+                "--nodes",
+                "--shards",
+                "--tables",
+                "--database-rows",
+                "--sweep",
+                "--dir",
+                "--tls",
+                "--large-rows",
+                "--rqlite")
             : List.of("--pane");
     for (String option : foreign) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
@@ -205,6 +231,7 @@ final class BenchCommand implements Callable<Integer> {
     within("--shards", shards, 1, MOST_SHARDS);
     within("--row-bytes", rowBytes, 1, 1_000_000);
     within("--rows", rows, 1000, 10_000_000);
+    within("--large-rows", largeRows, 1000, 10_000_000);
     within("--tables", tables, 1, 1000);
     within("--database-rows", databaseRows, 0, 10_000_000);
     within("--runs", runs, 1, 25);
@@ -258,9 +285,11 @@ final class BenchCommand implements Callable<Integer> {
         rowBytes,
         seconds,
         rows,
+        largeRows,
         tables,
         databaseRows,
         tls,
+        Optional.ofNullable(rqlite).map(Path::toAbsolutePath),
         ThisProgram.command());
   }
 
