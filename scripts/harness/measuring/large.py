@@ -1,4 +1,4 @@
-"""One transaction of very many rows, while another node's application goes on writing."""
+"""One transaction of very many rows that is split, while another node's application goes on writing."""
 import os
 import sqlite3
 import time
@@ -48,6 +48,7 @@ def run(home, options):
     nodes = new_nodes(home, 3)
     for node in nodes:
         node.create(SCHEMA + TABLE)
+        node.options.append("--large-transactions=split")
     with Cluster(nodes) as cluster:
         cluster.start()
         db = nodes[0].connect()

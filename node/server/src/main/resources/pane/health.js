@@ -46,7 +46,7 @@ function notices(status) {
   const others = status.members.filter((member) => member.node !== status.node && report(member).state);
   add(status.node, "bad", status.reasons);
   for (const { node, summary } of others) add(node, "bad", summary.state === "REPLICATING" ? [] : [summary.problem]);
-  add(status.node, "warn", [...status.warnings, status.catchingUp]);
+  add(status.node, "warn", [...status.warnings, status.catchingUp, status.largeTransaction]);
   for (const { node, summary } of others) add(node, "warn", [summary.problem, ...summary.warnings]);
   for (const { node, summary } of status.members.filter((member) => !member.reachable && member.summary)) {
     add(node, "warn", summary.warnings.filter((text) => !found.has(text)).map((text) => "Last report: " + text));

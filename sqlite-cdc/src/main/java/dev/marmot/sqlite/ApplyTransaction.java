@@ -118,10 +118,18 @@ public interface ApplyTransaction extends AutoCloseable {
         "cannot look for unsent commits: this store keeps no terms");
   }
 
+  /** These rows of another node are about to be written; a store may prepare for many. */
+  default void expect(List<RowImage> rows) {}
+
   void addWriters(WriterEntry entry);
 
   /** Forgets writer entries below this position. */
   void windowStart(long position);
+
+  /**
+   * Forgets all writer entries, also those that a store keeps beyond the window for lagging nodes.
+   */
+  default void forgetWriters() {}
 
   /** Whether a declared foreign key leads to the image's table. */
   default boolean isReferenced(RowImage image) {

@@ -23,4 +23,9 @@ public record CaptureLimits(int rows, long bytes, int part, long maxSeq) {
   public CaptureLimits orElse(int fewer) {
     return new CaptureLimits(rows, bytes, Math.min(rows, fewer), maxSeq);
   }
+
+  /** The same, with as many rows as fit also where there are more. */
+  public CaptureLimits orAll() {
+    return new CaptureLimits(rows, bytes, Integer.MAX_VALUE, maxSeq);
+  }
 }

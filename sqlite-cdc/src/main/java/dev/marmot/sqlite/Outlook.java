@@ -22,6 +22,25 @@ public interface Outlook {
    */
   boolean hasUniqueIndexes(String table);
 
+  /** Transactions that other programs have open on the file. */
+  enum OpenTransactions {
+    NONE,
+    SOME,
+    /** This platform cannot tell quickly, or the application runs in this process. */
+    UNKNOWN
+  }
+
+  /** Takes microseconds; may also be asked with the write lock held. */
+  default OpenTransactions openTransactions() {
+    return OpenTransactions.UNKNOWN;
+  }
+
+  /**
+   * Until {@link #endTurn}, the check runs just before each commit and may throw {@link
+   * WriteYieldedException}.
+   */
+  default void checkBeforeCommit(Runnable check) {}
+
   /** Whether a commit now could fail a transaction of the application. May take 10 ms. */
   default boolean applicationReads() {
     return false;
@@ -42,4 +61,7 @@ public interface Outlook {
    * @param yielded they will be repeated, and the time that was waited counts on
    */
   default void endTurn(boolean yielded) {}
+
+  /** Frees the pages that earlier transactions have left in the cache. */
+  default void releaseMemory() {}
 }

@@ -27,7 +27,12 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             OriginOptions.DEFAULT
                 .withFeatures(format::allows)
                 .withInlineLimit(config.replication().inlineLimit())
-                .withMostRows(config.replication().maxChangeSetRows()),
+                .withMostRows(config.replication().maxChangeSetRows())
+                .withWhole(
+                    config
+                        .replication()
+                        .whole()
+                        .orElse(prepared.identity().getWholeTransactions())),
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));

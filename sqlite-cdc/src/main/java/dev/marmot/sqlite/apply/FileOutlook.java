@@ -1,9 +1,11 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.Outlook;
+import dev.marmot.sqlite.Outlook.OpenTransactions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.WriteTurn;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.table.TableSet;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** What the write connection knows between transactions. Confined to the applier thread. */
 final class FileOutlook implements Outlook {
   private final Query dataVersion;
+  private final Connection connection;
   private final KeptRows kept;
   private final Supplier<TableSet<TableWriter>> tables;
   private final ApplicationTransactions application;
@@ -24,6 +27,7 @@ final class FileOutlook implements Outlook {
   FileOutlook(Connection connection, KeptRows kept, Supplier<TableSet<TableWriter>> tables)
       throws SQLException {
     this.dataVersion = new Query(connection, "PRAGMA main.data_version");
+    this.connection = connection;
     this.kept = kept;
     this.tables = tables;
     this.application = ApplicationTransactions.of(connection);
@@ -68,9 +72,29 @@ final class FileOutlook implements Outlook {
 
   @Override
   public void endTurn(boolean yielded) {
+    application.checkBeforeCommit(() -> {});
     application.applyIn(null);
     if (!yielded) {
       turn = null;
+    }
+  }
+
+  @Override
+  public OpenTransactions openTransactions() {
+    return application.open();
+  }
+
+  @Override
+  public void checkBeforeCommit(Runnable check) {
+    application.checkBeforeCommit(check);
+  }
+
+  @Override
+  public void releaseMemory() {
+    try {
+      Statements.execute(connection, "PRAGMA shrink_memory");
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("free the page cache", e);
     }
   }
 }

@@ -105,7 +105,7 @@ public final class PendingKeys implements AutoCloseable {
    * settled, and must be known.
    */
   boolean mayReadLater() throws SQLException {
-    return read > 0 && anyHeldBack.number(0) == 0;
+    return anyHeldBack.number(0) == 0;
   }
 
   /** Adds the tail of the log if somebody asks for a key in this transaction. */

@@ -29,6 +29,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -37,12 +38,18 @@ import java.util.function.Consumer;
 public final class SqliteTransaction implements ApplyTransaction {
   private static final int MANY_ROWS = 500;
 
+  /**
+   * Marmot's triggers cost as much for so many rows as parsing the declaration of one table again.
+   */
+  private static final int ROWS_PER_TABLE = 100;
+
   private final WriteSide side;
   private final Consumer<ReplicaState> publish;
   private final NextState next;
   private final OpenTransaction open;
   private final RowContext rows;
   private final List<WriterEntry> writers = new ArrayList<>();
+  private final Map<String, Integer> expected = new HashMap<>();
   private OptionalLong freedNanos = OptionalLong.empty();
   private int neighbours;
   private int others;
@@ -92,6 +99,24 @@ public final class SqliteTransaction implements ApplyTransaction {
       throw open.failed(SqliteReplicationException.cannot("prepare for table " + image.table(), e));
     }
     return table == null ? new RowWithoutTable(rows, image) : TableRow.of(rows, table, image, fit);
+  }
+
+  @Override
+  public void expect(List<RowImage> images) {
+    if (side.migration().isPresent()) {
+      return;
+    }
+    images.forEach(image -> expected.merge(image.table(), 1, Integer::sum));
+    int worthwhile = MANY_ROWS + ROWS_PER_TABLE * side.tables().schema().tables().size();
+    open.run(
+        "suspend the triggers",
+        () -> {
+          for (Map.Entry<String, Integer> table : expected.entrySet()) {
+            if (table.getValue() >= worthwhile) {
+              side.triggers().suspendOwn(table.getKey());
+            }
+          }
+        });
   }
 
   @Override
@@ -274,6 +299,12 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public void forgetWriters() {
+    writers.clear();
+    open.run("forget all writers", side.books()::forgetAllWriters);
+  }
+
+  @Override
   public void position(long newTerm, long index) {
     next.term = newTerm;
     next.position = index;
@@ -300,8 +331,7 @@ public final class SqliteTransaction implements ApplyTransaction {
           if (neighbours > MANY_ROWS + others) {
             WriteSettings.trimCache(side.connection());
           }
-          ApplicationTransactions.of(side.connection()).confirmApply();
-          side.commit();
+          side.commit(ApplicationTransactions.of(side.connection())::confirmApply);
         });
     freedNanos = OptionalLong.of(System.nanoTime());
     open.committed();

@@ -36,6 +36,7 @@ public final class TriggerSuspension {
   private final Connection connection;
   private final InstantSource clock;
   private final Set<String> tables = new HashSet<>();
+  private final Set<String> withoutOwn = new HashSet<>();
   private final List<Trigger> dropped = new ArrayList<>();
   private final Set<String> pastIndex = new HashSet<>();
   private final Map<String, Passed> passedIndexes = new ConcurrentHashMap<>();
@@ -54,6 +55,7 @@ public final class TriggerSuspension {
   /** Nothing is suspended any more: the transaction is over. */
   void reset() {
     tables.clear();
+    withoutOwn.clear();
     dropped.clear();
     pastIndex.clear();
     changed = false;
@@ -74,6 +76,33 @@ public final class TriggerSuspension {
       if (!trigger.runsOnReplicas()) {
         drop(trigger);
       }
+    }
+  }
+
+  /**
+   * Drops Marmot's own triggers of a table, too. What they log is deleted before the commit anyway,
+   * and with any trigger SQLite copies each page that a statement changes.
+   */
+  void suspendOwn(String table) throws SQLException {
+    if (!withoutOwn.add(table)) {
+      return;
+    }
+    List<String> names = new ArrayList<>();
+    try (Query own =
+        new Query(
+            connection,
+            "SELECT rowid,sql,name FROM main.sqlite_master WHERE type='trigger' AND tbl_name=?1 COLLATE NOCASE AND name GLOB ?2")) {
+      own.bind(1, table)
+          .bind(2, Sql.OWN_PREFIX + "*")
+          .forEach(
+              row -> {
+                dropped.add(new Trigger(row.number(0), row.text(1)));
+                names.add(row.text(2));
+              });
+    }
+    for (String name : names) {
+      changed = true;
+      Statements.execute(connection, "DROP TRIGGER main." + Sql.quote(name));
     }
   }
 

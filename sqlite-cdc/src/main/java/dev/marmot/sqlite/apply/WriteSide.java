@@ -371,11 +371,13 @@ public final class WriteSide implements AutoCloseable {
     guard.logWrites();
   }
 
-  public void commit() throws SQLException {
+  /** {@code confirm} runs when nothing but the commit is left, and may throw. */
+  public void commit(Runnable confirm) throws SQLException {
     kept.conflicts().trim();
     triggers.restore(tracker.schemaVersion());
     guard.end(newest);
     again.log(connection);
+    confirm.run();
     commit.update();
     migration = null;
     settled.committed();

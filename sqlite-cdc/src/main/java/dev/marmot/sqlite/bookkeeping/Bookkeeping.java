@@ -32,6 +32,7 @@ public final class Bookkeeping implements AutoCloseable {
   private final Query saveEpoch;
   private final Query addWriters;
   private final Query forgetWriters;
+  private final Query forgetAllWriters;
 
   private Bookkeeping(Connection connection) throws SQLException {
     savePosition =
@@ -43,6 +44,7 @@ public final class Bookkeeping implements AutoCloseable {
             connection, "INSERT OR REPLACE INTO main.__marmot_last VALUES(?1,?2,?3,?4,?5,?6,?7)");
     saveEpoch = new Query(connection, "INSERT OR REPLACE INTO main.__marmot_epoch VALUES(?1,?2)");
     addWriters = new Query(connection, "INSERT INTO main.__marmot_writers VALUES(?1,?2)");
+    forgetAllWriters = new Query(connection, "DELETE FROM main.__marmot_writers");
     forgetWriters =
         new Query(
             connection,
@@ -207,9 +209,18 @@ public final class Bookkeeping implements AutoCloseable {
     forgetWriters.bind(1, position).update();
   }
 
+  /**
+   * After an entry whose writers are not stored: {@link WriterHistory} relies on there being no
+   * gap.
+   */
+  public void forgetAllWriters() throws SQLException {
+    forgetAllWriters.update();
+  }
+
   @Override
   public void close() throws SQLException {
-    for (Query query : List.of(savePosition, saveLast, saveEpoch, addWriters, forgetWriters)) {
+    for (Query query :
+        List.of(savePosition, saveLast, saveEpoch, addWriters, forgetWriters, forgetAllWriters)) {
       query.close();
     }
   }

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.db;
 
+import dev.marmot.sqlite.Outlook.OpenTransactions;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -49,6 +50,7 @@ public final class ApplicationTransactions {
   }
 
   private final Supplier<WalLocks> locks;
+  private final Supplier<OpenTransactions> readLocks;
   private final LongSupplier clock;
   private final BooleanSupplier embedded;
   private final Runnable locksHold;
@@ -62,22 +64,29 @@ public final class ApplicationTransactions {
   private long waitingAt;
   private long suspendedUntil;
   private volatile @Nullable WriteTurn applying;
+  private volatile Runnable lastCheck = () -> {};
   private volatile ToIntFunction<IntSupplier> withoutSnapshot = IntSupplier::getAsInt;
 
   ApplicationTransactions(Path database) {
     this(
         () -> WalLocks.read(database),
+        new ReadLocks(database)::look,
         System::nanoTime,
         () -> EMBEDDED.contains(database),
         () -> SqliteCopies.check(database));
   }
 
   ApplicationTransactions(Supplier<WalLocks> locks, LongSupplier nanos) {
-    this(locks, nanos, () -> false, () -> {});
+    this(locks, () -> OpenTransactions.UNKNOWN, nanos, () -> false, () -> {});
   }
 
   private ApplicationTransactions(
-      Supplier<WalLocks> locks, LongSupplier nanos, BooleanSupplier embedded, Runnable locksHold) {
+      Supplier<WalLocks> locks,
+      Supplier<OpenTransactions> readLocks,
+      LongSupplier nanos,
+      BooleanSupplier embedded,
+      Runnable locksHold) {
+    this.readLocks = readLocks;
     this.locksHold = locksHold;
     this.embedded = embedded;
     this.locks = locks;
@@ -125,6 +134,16 @@ public final class ApplicationTransactions {
     return observe() == Activity.READING;
   }
 
+  /** A quick look that does not tell readers from writers. */
+  public OpenTransactions open() {
+    return embedded.getAsBoolean() ? OpenTransactions.UNKNOWN : readLocks.get();
+  }
+
+  /** Sets what {@link #confirmApply} runs last. */
+  public void checkBeforeCommit(Runnable check) {
+    lastCheck = check;
+  }
+
   /** Sets the turn in which the applier writes; null when it writes regardless. */
   public void applyIn(@Nullable WriteTurn turn) {
     applying = turn;
@@ -137,6 +156,7 @@ public final class ApplicationTransactions {
     if (turn != null) {
       turn.confirm();
     }
+    lastCheck.run();
   }
 
   long now() {
@@ -148,19 +168,24 @@ public final class ApplicationTransactions {
    * those of an embedded application.
    */
   boolean anyOtherProcessReading() {
-    return !isSuspended() && judge(locks.get()) == Activity.READING;
+    return !isSuspended() && judge(held()) == Activity.READING;
   }
 
   Activity observe() {
     if (isSuspended()) {
       return Activity.IDLE;
     }
-    WalLocks held = locks.get();
+    WalLocks held = held();
     boolean inProcess =
         embedded.getAsBoolean()
             && held.ownReadLocks() > 0
             && withoutSnapshot.applyAsInt(() -> locks.get().ownReadLocks()) > 0;
     return judge(inProcess ? held.withReader(ProcessHandle.current().pid()) : held);
+  }
+
+  /** The list of all locks is slow, so it is read only where there may be some. */
+  private WalLocks held() {
+    return open() == OpenTransactions.NONE ? WalLocks.NONE : locks.get();
   }
 
   private synchronized Activity judge(WalLocks held) {

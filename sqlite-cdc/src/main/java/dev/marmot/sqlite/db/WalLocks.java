@@ -29,8 +29,8 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
   private static final Logger log = LoggerFactory.getLogger(WalLocks.class);
   private static final Path LOCKS = Path.of("/proc/locks");
   private static final int WRITE_LOCK = 120;
-  private static final int FIRST_READ_LOCK = 123;
-  private static final int LAST_READ_LOCK = 127;
+  static final int FIRST_READ_LOCK = 123;
+  static final int LAST_READ_LOCK = 127;
 
   /**
    * Takes about 10 ms, and a hundredth of that right after another call.

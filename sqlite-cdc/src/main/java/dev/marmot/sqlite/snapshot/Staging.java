@@ -251,7 +251,7 @@ public final class Staging {
           "DELETE FROM main.__marmot_change_log"
               + " WHERE seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
       side.logWasCut();
-      side.commit();
+      side.commit(() -> {});
       return new StagedCopy(
           file,
           copy,

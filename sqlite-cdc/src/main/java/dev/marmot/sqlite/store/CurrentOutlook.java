@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.Outlook;
+import dev.marmot.sqlite.Outlook.OpenTransactions;
 import java.util.function.BooleanSupplier;
 
 /** The outlook of whichever file the store works on. Confined to the applier thread. */
@@ -42,5 +43,20 @@ record CurrentOutlook(CurrentFile file) implements Outlook {
   @Override
   public void endTurn(boolean yielded) {
     outlook().endTurn(yielded);
+  }
+
+  @Override
+  public OpenTransactions openTransactions() {
+    return outlook().openTransactions();
+  }
+
+  @Override
+  public void checkBeforeCommit(Runnable check) {
+    outlook().checkBeforeCommit(check);
+  }
+
+  @Override
+  public void releaseMemory() {
+    outlook().releaseMemory();
   }
 }

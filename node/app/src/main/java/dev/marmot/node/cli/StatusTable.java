@@ -44,6 +44,9 @@ final class StatusTable {
     if (!status.getCatchingUp().isEmpty()) {
       text.append("\ncatching up: ").append(status.getCatchingUp());
     }
+    if (!status.getLargeTransaction().isEmpty()) {
+      text.append('\n').append(status.getLargeTransaction());
+    }
     status.getReasonsList().stream()
         .skip(1)
         .forEach(reason -> text.append("\nnot ready: ").append(reason));

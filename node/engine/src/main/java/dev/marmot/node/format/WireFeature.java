@@ -20,7 +20,9 @@ public enum WireFeature {
   /** Terms in the order log, and the calls that elect a primary. */
   PRIMARY(3),
   /** Rows from key blocks, whose references an older node would not follow when they move. */
-  KEY_BLOCKS(3);
+  KEY_BLOCKS(3),
+  /** {@code Record.joined}: an older node would decode all parts at once, and run out of memory. */
+  WHOLE_TRANSACTIONS(3);
 
   private final int format;
 

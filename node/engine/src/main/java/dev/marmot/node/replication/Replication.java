@@ -1,10 +1,10 @@
 package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.apply.Applier;
+import dev.marmot.node.replication.apply.CacheRelease;
 import dev.marmot.node.replication.apply.HeldRetry;
 import dev.marmot.node.replication.apply.OwnWrites;
 import dev.marmot.node.replication.apply.Rhythm;
-import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.OlderCopyCheck;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -15,10 +15,12 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,8 @@ final class Replication implements AutoCloseable {
   private final OlderCopyGuard guard;
   private final Pace pace;
   private final Rhythm rhythm;
+  private final CacheRelease cache;
+  private final ApplierEvents events;
   private final Applier applier;
   private final OwnWrites ownWrites;
   private final DecidedAhead decidedAhead;
@@ -75,7 +79,12 @@ final class Replication implements AutoCloseable {
             parts.counter()::isForeign);
     this.guard = new OlderCopyGuard(parts.self(), check, watchers.olderCopy());
     this.pace = new Pace(parts.applying().maxRows(), parts.applying().maxHold());
-    this.rhythm = new Rhythm(parts.store().outlook()::otherCommits, parts.applying().patience());
+    Outlook outlook = parts.store().outlook();
+    this.rhythm =
+        new Rhythm(outlook::otherCommits, outlook::openTransactions, parts.applying().patience());
+    this.cache = new CacheRelease(outlook::releaseMemory);
+    this.events =
+        new ApplierEvents(rhythm, watchers, parts.breaker(), this::decided, this::ownWrites);
     this.applier =
         new Applier(
             parts.self(),
@@ -84,7 +93,7 @@ final class Replication implements AutoCloseable {
             parts.chunks(),
             parts.applying().maxRows(),
             ProtocolRules.ALL,
-            new Events());
+            events);
     this.ownWrites = new OwnWrites(parts.self(), logs, parts.store(), applier, this::isRequested);
     this.applierLoop = new Loop("n" + parts.self() + "-applier", this::apply);
     this.originLoop = new Loop("n" + parts.self() + "-origin", this::send);
@@ -162,6 +171,10 @@ final class Replication implements AutoCloseable {
     return Math.max(0, Math.min(IDLE_MILLIS, wakeAt - now));
   }
 
+  private OwnWrites ownWrites() {
+    return ownWrites;
+  }
+
   private boolean isRequested() {
     return (!installs.isEmpty() && !parts.breaker().isTripped()) || !tasks.isEmpty();
   }
@@ -182,12 +195,13 @@ final class Replication implements AutoCloseable {
     if (rests) {
       originLoop.wake(); // it reads on by itself
     }
-    BooleanSupplier step = () -> applier.step(rhythm.isIdle() ? pace.rowsWhenIdle() : pace.rows());
-    BooleanSupplier guarded = () -> guard.told(() -> ownWrites.step(step));
+
+    BooleanSupplier guarded = () -> guard.told(() -> ownWrites.step(this::step));
     if (rests || !parts.doubt().apply(() -> parts.breaker().run(guarded))) {
       noteTerm();
       ownWrites.reserveKeys(rhythm::awaitPause);
       settle();
+      cache.idle(System.nanoTime());
       return IDLE_MILLIS;
     }
     decided();
@@ -195,10 +209,28 @@ final class Replication implements AutoCloseable {
     if (held > 0) {
       watchers.timings().took(Timings.Step.APPLY, held);
       pace.held(applier.rows() - rowsBefore, held);
-      long pause = Math.max(rhythm.turn(held), parts.applying().pause().toNanos());
+      cache.held(held);
+      long pause = Math.max(rhythm.turn(held), rhythm.spacing(parts.applying().pause().toNanos()));
       rhythm.leave(pause - applier.freeNanos());
     }
     return 0;
+  }
+
+  private boolean step() {
+    try {
+      return applier.step(rhythm.isIdle() ? pace.rowsWhenIdle() : pace.rows());
+    } finally {
+      events.stepEnded();
+    }
+  }
+
+  /** How far a large transaction is; empty if none is being sent or applied. */
+  private String largeTransaction() {
+    String applying = events.progress();
+    long rows = origin.partRows();
+    return applying.isEmpty() && rows > 0
+        ? String.format(Locale.ROOT, "sending a large transaction: %,d rows so far", rows)
+        : applying;
   }
 
   /** This node may stand at a later position. */
@@ -327,7 +359,8 @@ final class Replication implements AutoCloseable {
   }
 
   ApplyCounts counts() {
-    return new ApplyCounts(applier.changeSets(), pace.longestMillis(), origin.splits());
+    return new ApplyCounts(
+        applier.changeSets(), pace.longestMillis(), origin.splits(), largeTransaction());
   }
 
   @Override
@@ -351,45 +384,6 @@ final class Replication implements AutoCloseable {
       if (!interrupted) {
         var unused = Thread.interrupted();
       }
-    }
-  }
-
-  private final class Events implements Applier.Observer {
-    @Override
-    public boolean gathers() {
-      decided(); // what came before it need not wait
-      return rhythm.gather();
-    }
-
-    @Override
-    public void writing() {
-      rhythm.awaitPause();
-      ownWrites.awaitTurn();
-    }
-
-    @Override
-    public boolean mayFollow(List<OrderedSchema> changes) {
-      ownWrites.migrating();
-      return !watchers.hold().stops(changes);
-    }
-
-    @Override
-    public void removing(List<Conflict> rows) {
-      parts.breaker().check(rows);
-    }
-
-    @Override
-    public void applied(Placed placed) {
-      watchers.timings().visible(placed.changes());
-    }
-
-    @Override
-    public void fired(Fence fence, long position) {
-      log.atInfo()
-          .addKeyValue("fence", fence.getId())
-          .addKeyValue("position", position)
-          .log("fence");
-      watchers.fence().accept(fence, position);
     }
   }
 }

@@ -390,7 +390,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   }
 
   public ApplyCounts counts() {
-    return look(Replication::counts, new ApplyCounts(0, 0, 0));
+    return look(Replication::counts, new ApplyCounts(0, 0, 0, ""));
   }
 
   @Override

@@ -50,7 +50,9 @@ final class ScenarioTest {
 
   @Test
   void everyRule_isLeftOutBySomeTest() {
-    assertThat(Stream.of(Rule.ofLogs(), Rule.ofTerms(), Rule.ofKeyBlocks()).flatMap(Set::stream))
+    assertThat(
+            Stream.of(Rule.ofLogs(), Rule.ofTerms(), Rule.ofKeyBlocks(), Rule.ofLargeTransactions())
+                .flatMap(Set::stream))
         .containsExactlyInAnyOrder(Rule.values());
   }
 

@@ -176,6 +176,7 @@ public record NodeConfig(
    *
    * @param inlineLimit payloads below this many bytes travel inside the order log; 0: never
    * @param maxChangeSetRows rows up to which what was committed together stays together
+   * @param whole whether larger transactions are applied at once; empty: as the directory records
    * @param maxApply how long applying should hold the write lock at most
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
@@ -193,6 +194,7 @@ public record NodeConfig(
   public record ReplicationConfig(
       int inlineLimit,
       int maxChangeSetRows,
+      Optional<Boolean> whole,
       Duration maxApply,
       Duration applyWait,
       int maxRowBytes,

@@ -242,6 +242,7 @@ public final class NodeConfigLoader {
     return new ReplicationConfig(
         inlineLimit(),
         values.number("max-change-set-rows", DEFAULT_MAX_CHANGE_SET_ROWS, 100, 1_000_000),
+        values.word("large-transactions", "whole", "split").map("whole"::equals),
         values.millis("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000),
         values.millis("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000),
         values.bytes("max-row-bytes", 1, DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),

@@ -224,9 +224,14 @@ public final class NodeOptions {
         spec,
         "max-change-set-rows",
         "N",
-        "Transactions replicate atomically up to N rows or 16 MiB; default "
+        "A transaction above N rows or 16 MiB is large; default "
             + DEFAULT_MAX_CHANGE_SET_ROWS
             + ".");
+    value(
+        spec,
+        "large-transactions",
+        "whole|split",
+        "How other nodes apply this node's large transactions: at once, or in parts with short write locks. Default whole; split on a node from before 1.0.");
     value(
         spec,
         "max-row-bytes",
@@ -293,7 +298,7 @@ public final class NodeOptions {
         spec,
         "apply-wait-millis",
         "N",
-        "Maximum wait for a busy application's next commit before applying remote"
+        "Maximum wait for the application's open transactions before applying remote"
             + " changes; default "
             + DEFAULT_APPLY_WAIT_MILLIS
             + ", 0 disables.");

@@ -52,6 +52,7 @@ public final class Identities {
         .addAllExcluded(config.replication().excluded().globs())
         .setSchema(config.replication().schema().replicates())
         .setWitness(config.witness())
+        .setWholeTransactions(true)
         .build();
   }
 
@@ -60,6 +61,7 @@ public final class Identities {
     return identity.toBuilder()
         .setFormat(Math.max(identity.getFormat(), stored.getFormat()))
         .setFromFormatOne(identity.getFromFormatOne() || stored.getFromFormatOne())
+        .setWholeTransactions(stored.getWholeTransactions())
         .build();
   }
 

@@ -18,15 +18,13 @@ import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.SnapshotTarget;
+import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Walks the order log and applies it: each step is one SQLite transaction that holds the rows of
@@ -34,7 +32,6 @@ import org.slf4j.LoggerFactory;
  * the applier thread.
  */
 public final class Applier {
-  private static final Logger log = LoggerFactory.getLogger(Applier.class);
 
   /** A plan with fewer rows waits for more where another transaction was just before. */
   private static final int FEW_ROWS = 200;
@@ -216,12 +213,17 @@ public final class Applier {
   private void write(
       List<Plan.Entry> behind, WriterWindow writers, @Nullable PreparedMigration migration) {
     Batch batch;
+    writers.mark();
     try {
       batch = transact(echoes.next(), behind, writers, migration);
+    } catch (WriteYieldedException e) {
+      window = writers.rollBack() ? window : null;
+      throw e;
     } catch (RuntimeException e) {
       window = null; // the transaction is rolled back: start again from what is stored
       throw e;
     } finally {
+      writers.unmark();
       echoes.tried();
     }
     chunks.dropSettled();
@@ -256,6 +258,11 @@ public final class Applier {
 
     /** A change set is applied; what is told of its rows is where they belong. */
     default void applied(Placed placed) {}
+
+    /** The same for a part of a large transaction, which is not committed yet. */
+    default void appliedPart(Placed placed, int done, int parts) {
+      applied(placed);
+    }
 
     /** A fence was passed; nothing behind it is applied yet. */
     default void fired(Fence fence, long position) {}
@@ -332,8 +339,14 @@ public final class Applier {
     try (ApplyTransaction tx =
         migration != null
             ? migration.begin()
-            : behind.isEmpty() && !keepsAside ? store.beginEchoes() : store.begin()) {
-      batch = new Batch(tx, new RowRules(tx, writers, self, store.state().file(), rules), writers);
+            : echoes.needNoKeys(behind, writers) && !keepsAside
+                ? store.beginEchoes()
+                : store.begin()) {
+      LargeApply large =
+          new LargeApply(migrations, observer, part -> echoes.acceptsPart(part, writers), rules);
+      batch =
+          new Batch(
+              tx, new RowRules(tx, writers, self, store.state().file(), rules), writers, large);
       batch.echoes(waited, keepsAside);
       fencing.check(tx, behind);
       behind.forEach(batch::apply);
@@ -348,13 +361,7 @@ public final class Applier {
     }
     changeSets.addAndGet(batch.changeSets());
     rows.addAndGet(batch.rows());
-    log.atDebug()
-        .addKeyValue("position", store.state().position())
-        .addKeyValue("entries", waited.size() + behind.size())
-        .addKeyValue("changeSets", batch.changeSets())
-        .addKeyValue("rows", batch.rows())
-        .addKeyValue("lockedMicros", TimeUnit.NANOSECONDS.toMicros(heldNanos))
-        .log("applied");
+    batch.log(store.state().position(), waited.size() + behind.size(), heldNanos);
     return batch;
   }
 

@@ -6,7 +6,7 @@ import java.time.Duration;
  * How a node applies. Immutable.
  *
  * @param maxRows rows after which an apply transaction takes no further entry
- * @param pause for how long at least the write lock is left free after an apply transaction, so
+ * @param pause for how long on average the write lock is left free after an apply transaction, so
  *     that the application is never starved; longer after a long one ({@link Rhythm#turn})
  * @param maxHold how long an apply transaction should hold the write lock at most; one change set
  *     is always applied whole

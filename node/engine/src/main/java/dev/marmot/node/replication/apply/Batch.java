@@ -12,16 +12,22 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The entries of one apply transaction, with the bookkeeping that follows from them. Confined to
  * the applier thread.
  */
 final class Batch {
+  private static final Logger log = LoggerFactory.getLogger(Applier.class);
+
   private final ApplyTransaction tx;
   private final RowRules rowRules;
   private final WriterWindow writers;
+  private final LargeApply large;
   private final long windowStart;
   private final List<Consumer<Observer>> news = new ArrayList<>();
   private final Map<Integer, LastApplied> last = new HashMap<>();
@@ -31,7 +37,8 @@ final class Batch {
   private int changeSets;
   private int rows;
 
-  Batch(ApplyTransaction tx, RowRules rowRules, WriterWindow writers) {
+  Batch(ApplyTransaction tx, RowRules rowRules, WriterWindow writers, LargeApply large) {
+    this.large = large;
     this.tx = tx;
     this.rowRules = rowRules;
     this.writers = writers;
@@ -76,6 +83,8 @@ final class Batch {
         rowRules.apply(fire.changes(), entry.index(), slot++);
         note(fire.changes());
         news.add(observer -> observer.fired(fire.fence(), entry.index()));
+      } else if (action instanceof Action.ApplyParts parts) {
+        large.apply(parts, entry.index(), tx, rowRules, writers, this::note);
       } else if (action instanceof Action.Apply apply) {
         Placed placed = rowRules.apply(apply.changes(), entry.index(), slot++);
         note(apply.changes());
@@ -136,6 +145,16 @@ final class Batch {
   /** Tells what was done, after the commit. */
   void tell(Observer observer) {
     news.forEach(one -> one.accept(observer));
+  }
+
+  void log(long position, int entries, long heldNanos) {
+    log.atDebug()
+        .addKeyValue("position", position)
+        .addKeyValue("entries", entries)
+        .addKeyValue("changeSets", changeSets)
+        .addKeyValue("rows", rows)
+        .addKeyValue("lockedMicros", TimeUnit.NANOSECONDS.toMicros(heldNanos))
+        .log("applied");
   }
 
   int changeSets() {

@@ -89,12 +89,39 @@ final class Echoes {
 
   private boolean isEcho(Action action, WriterWindow window, int unwritten) {
     return action instanceof Action.Apply apply
-        && apply.changes().schema().isEmpty()
-        && apply.changes().base() >= schemaSince
-        && apply.changes().origin() == self
-        && apply.changes().file() == store.state().file()
+        && isOwn(apply.changes())
         && (!(changesRows(apply.changes(), window) || movesRows(apply.changes(), window, unwritten))
             || !rules.keep(Rule.ECHOES_CHANGE_NOTHING));
+  }
+
+  private boolean isOwn(ChangeSet changes) {
+    return changes.schema().isEmpty()
+        && changes.base() >= schemaSince
+        && changes.origin() == self
+        && changes.file() == store.state().file();
+  }
+
+  /**
+   * Whether a part of a large transaction changes no row. The window forgets nothing within an
+   * entry.
+   */
+  boolean acceptsPart(ChangeSet part, WriterWindow window) {
+    return store.hasPendingRows()
+        && isOwn(part)
+        && !outlook.keepsAside()
+        && !outlook.remembersMoves(self)
+        && !changesRows(part, window);
+  }
+
+  /** Whether entries are probably applied without a look at the pending keys. */
+  boolean needNoKeys(List<Plan.Entry> entries, WriterWindow window) {
+    return entries.stream()
+        .allMatch(
+            entry ->
+                entry.actions().size() == 1
+                    && entry.actions().get(0) instanceof Action.ApplyParts large
+                    && acceptsPart(large.first(), window)
+                    && !window.hasUnseen(large.first()));
   }
 
   /**

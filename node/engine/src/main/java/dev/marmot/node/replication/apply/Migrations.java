@@ -65,7 +65,8 @@ final class Migrations {
     return found;
   }
 
-  private void note(ChangeSet changes, long position) {
+  /** Call for the change sets that no plan shows: the parts of a large transaction. */
+  void note(ChangeSet changes, long position) {
     String table = null;
     for (RowImage row : changes.rows()) {
       if (!row.table().equals(table)) {

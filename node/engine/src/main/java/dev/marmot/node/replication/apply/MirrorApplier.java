@@ -70,7 +70,13 @@ public final class MirrorApplier {
 
   private void write(ApplyTransaction tx, List<Plan.Entry> entries, boolean migrated) {
     RowRules rules = new RowRules(tx, window, NOBODY, store.state().file(), ProtocolRules.ALL);
-    Batch batch = new Batch(tx, rules, window);
+    Batch batch =
+        new Batch(
+            tx,
+            rules,
+            window,
+            new LargeApply(
+                migrations, new Applier.Observer() {}, part -> false, ProtocolRules.ALL));
     for (Plan.Entry entry : entries) {
       Optional<ChangeSet> changes = newest(entry);
       mirror.begin(
@@ -89,8 +95,14 @@ public final class MirrorApplier {
   /** The change sets of an entry are of one origin. */
   private static Optional<ChangeSet> newest(Plan.Entry entry) {
     return entry.actions().stream()
-        .filter(Action.Apply.class::isInstance)
-        .map(action -> ((Action.Apply) action).changes())
+        .<ChangeSet>mapMulti(
+            (action, changes) -> {
+              if (action instanceof Action.Apply apply) {
+                changes.accept(apply.changes());
+              } else if (action instanceof Action.ApplyParts large) {
+                changes.accept(large.first());
+              }
+            })
         .reduce((older, newer) -> newer);
   }
 

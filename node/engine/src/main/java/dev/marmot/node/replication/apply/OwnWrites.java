@@ -88,8 +88,15 @@ public final class OwnWrites {
     migrating = true;
   }
 
-  /** A transaction is about to begin. Does not wait outside a {@link #step}. */
-  public void awaitTurn() {
+  /**
+   * A transaction is about to begin. Does nothing outside a {@link #step}.
+   *
+   * @param confirm runs before its commit, and may have it repeated
+   */
+  public void awaitTurn(Runnable confirm) {
+    if (running && !migrating) {
+      outlook.checkBeforeCommit(confirm);
+    }
     if (running && !isUrgent()) {
       outlook.awaitTurn(migrating, this::isUrgent);
     }

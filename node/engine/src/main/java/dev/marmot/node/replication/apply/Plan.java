@@ -4,6 +4,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.WriterTerm;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -62,12 +63,25 @@ public record Plan(List<Entry> entries) {
     default boolean standsAlone() {
       return this instanceof Fire
           || this instanceof BeginTerm
+          || this instanceof ApplyParts
           || (this instanceof Apply apply
               && !(apply.changes().schema().isEmpty() && apply.changes().checksums().isEmpty()));
     }
 
     /** Applies a change set. */
     record Apply(ChangeSet changes) implements Action {}
+
+    /**
+     * Applies a large transaction.
+     *
+     * @param first its first part, without rows
+     * @param parts each is read from the logs when it is asked for
+     */
+    record ApplyParts(ChangeSet first, List<Supplier<ChangeSet>> parts) implements Action {
+      public ApplyParts {
+        parts = List.copyOf(parts);
+      }
+    }
 
     /** Fires a fence, which is a change set without rows. */
     record Fire(ChangeSet changes, Fence fence) implements Action {}

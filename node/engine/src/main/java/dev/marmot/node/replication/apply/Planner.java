@@ -33,6 +33,7 @@ import dev.marmot.sqlite.upgrade.FormatOneKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -153,12 +154,14 @@ public final class Planner {
   }
 
   /**
-   * Whether it has a fence or a term, or changes the schema, which is done before any row. Whether
-   * that is accepted does not matter: it may depend on what the entry says before it.
+   * Whether it has a fence or a term, a large transaction, or changes the schema, which is done
+   * before any row. Whether that is accepted does not matter: it may depend on what the entry says
+   * before it.
    */
   private static boolean standsAlone(OrderLogEntry entry) {
-    return entry.getItemsList().stream()
-        .anyMatch(item -> item.hasTerm() || EntryBuilder.standsAlone(item.getRecord()));
+    return EntryBuilder.hasParts(entry)
+        || entry.getItemsList().stream()
+            .anyMatch(item -> item.hasTerm() || EntryBuilder.standsAlone(item.getRecord()));
   }
 
   /** Empty when something is missing that comes later, or with a snapshot. */
@@ -176,15 +179,11 @@ public final class Planner {
 
   private Optional<List<Action>> actions(OrderState order, long index, OrderLogEntry entry) {
     List<Action> actions = new ArrayList<>();
+    List<Record> parts = new ArrayList<>();
+    boolean large = EntryBuilder.hasParts(entry);
     for (OrderItem item : entry.getItemsList()) {
       if (item.hasTerm()) {
-        order
-            .beginTerm(item.getTerm())
-            .ifPresent(
-                ended -> {
-                  ended.forEach((node, epoch) -> actions.add(new Action.OpenEpoch(node, epoch)));
-                  actions.add(new Action.BeginTerm(order.writers()));
-                });
+        actions.addAll(beginTerm(order, item));
         continue;
       }
       if (item.hasEpoch()) {
@@ -212,18 +211,63 @@ public final class Planner {
       if (verdict != Verdict.ACCEPTED || fate == Continuations.Fate.CUT_OFF) {
         continue;
       }
-      Optional<Load> load = outlining ? outline(id, record) : load(index, id, record);
-      if (load.isEmpty()) {
-        return Optional.empty();
+      if (large) {
+        if (!hasChunks(id, record)) {
+          return Optional.empty();
+        }
+        parts.add(record);
+      } else {
+        Optional<Load> load = outlining ? outline(id, record) : load(index, id, record);
+        if (load.isEmpty()) {
+          return Optional.empty();
+        }
+        ChangeSet changes = changeSet(id, record, load.get());
+        actions.add(
+            record.hasFence()
+                ? new Action.Fire(changes, record.getFence())
+                : new Action.Apply(changes));
       }
       order.accept(id, record.getMaxSeq(), record.getFile());
-      ChangeSet changes = changeSet(id, record, load.get());
-      actions.add(
-          record.hasFence()
-              ? new Action.Fire(changes, record.getFence())
-              : new Action.Apply(changes));
     }
-    return Optional.of(actions);
+    return Optional.of(parts.isEmpty() ? actions : List.of(applyParts(index, parts)));
+  }
+
+  private static List<Action> beginTerm(OrderState order, OrderItem item) {
+    List<Action> actions = new ArrayList<>();
+    order
+        .beginTerm(item.getTerm())
+        .ifPresent(
+            ended -> {
+              ended.forEach((node, epoch) -> actions.add(new Action.OpenEpoch(node, epoch)));
+              actions.add(new Action.BeginTerm(order.writers()));
+            });
+    return actions;
+  }
+
+  private Action applyParts(long index, List<Record> parts) {
+    Record first = parts.get(0);
+    return new Action.ApplyParts(
+        changeSet(ChangeSetId.of(first.getId()), first, new Load(List.of(), List.of())),
+        parts.stream().<Supplier<ChangeSet>>map(record -> () -> loadPart(index, record)).toList());
+  }
+
+  private ChangeSet loadPart(long index, Record record) {
+    ChangeSetId id = ChangeSetId.of(record.getId());
+    decodedBytes = 0;
+    decodedRows = 0;
+    return changeSet(
+        id,
+        record,
+        load(index, id, record)
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "cannot read change set %s now: a raft log is being opened again; it is tried again"
+                            .formatted(id))));
+  }
+
+  private boolean hasChunks(ChangeSetId id, Record record) {
+    return IntStream.range(0, record.getChunks()).allMatch(i -> chunks.has(id, i));
   }
 
   private static ChangeSet changeSet(ChangeSetId id, Record record, Load load) {
@@ -254,7 +298,7 @@ public final class Planner {
     return chunks
         .outlines()
         .of(record)
-        .filter(rows -> IntStream.range(0, record.getChunks()).allMatch(i -> chunks.has(id, i)))
+        .filter(rows -> hasChunks(id, record))
         .map(rows -> new Load(List.of(), rows));
   }
 

@@ -18,6 +18,8 @@ final class RepeatedWrites {
 
   private final Map<Long, Content> rows = new LinkedHashMap<>(16, 0.75f, true);
 
+  private long noted;
+
   /**
    * What a row has held since a position.
    *
@@ -39,6 +41,7 @@ final class RepeatedWrites {
    * @return whether its origin had that content before, so that the write changed nothing there
    */
   boolean repeats(ChangeSet changes, RowImage image, long position) {
+    noted++;
     Content known = rows.get(image.keyHash());
     if (known == null) {
       known = new Content(image.values().hashCode(), position, new ArrayList<>(2));
@@ -52,5 +55,10 @@ final class RepeatedWrites {
     }
     known.files().add(changes.file());
     return changes.base() >= known.since() && !image.over();
+  }
+
+  /** How often {@link #repeats} was called. */
+  long noted() {
+    return noted;
   }
 }

@@ -1,16 +1,19 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * When other programs write to the file. One that reads first and writes later in the same
- * transaction fails if the file changes in between, at once and whatever its busy timeout is. So a
- * file that is written often is changed just after such a transaction has ended. Confined to the
- * applier thread.
+ * transaction fails if the file changes in between, at once and whatever its busy timeout is. So
+ * the file is changed while no transaction is open; where that cannot be seen, just after a commit.
+ * Confined to the applier thread.
  */
 public final class Rhythm {
   private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -30,11 +33,32 @@ public final class Rhythm {
   /** A sleeper seldom wakes later than this. */
   private static final int LATE = 10;
 
+  private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(150);
+
+  /** A transaction that has taken longer is not rolled back for the application's sake. */
+  private static final long SHORT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  private static final int MOST_YIELDS = 3;
+
+  /** So many transactions may follow each other without the least pause. */
+  private static final int BURST = 4;
+
   private final LongSupplier commits;
+  private final Supplier<OpenTransactions> open;
   private final long patienceNanos;
   private long seen;
   private long newest;
   private long lastPause;
+  private long paced = System.nanoTime();
+  private boolean written;
+
+  /** Whether the last pause was seen, not guessed. */
+  private boolean seenPause;
+
+  /** Transactions have been open since a wait ended in vain, so the look tells nothing. */
+  private boolean alwaysOpen;
+
+  private int yields;
   private long othersTurnEnds = System.nanoTime();
 
   /**
@@ -42,6 +66,12 @@ public final class Rhythm {
    * @param patience how long to wait at most for a commit
    */
   public Rhythm(LongSupplier commits, Duration patience) {
+    this(commits, () -> OpenTransactions.UNKNOWN, patience);
+  }
+
+  /** The same where open transactions may be seen. */
+  public Rhythm(LongSupplier commits, Supplier<OpenTransactions> open, Duration patience) {
+    this.open = open;
     this.commits = commits;
     this.patienceNanos = patience.toNanos();
     this.newest = System.nanoTime();
@@ -56,6 +86,7 @@ public final class Rhythm {
     if (changed) {
       seen = now;
       newest = System.nanoTime();
+      written = true;
     }
     return changed;
   }
@@ -79,13 +110,15 @@ public final class Rhythm {
   }
 
   /**
-   * For how long the write lock should be free after it was held: as long again when others write
-   * often, else until whoever waits has looked again.
+   * For how long the write lock should be free after it was held: as long again, up to a second,
+   * when others write often, else until whoever waits has looked again.
    *
    * @param held nanoseconds
    */
   public long turn(long held) {
-    return isBusy() ? held : Math.min(held, nextLook(TimeUnit.NANOSECONDS.toMillis(held)));
+    return isBusy()
+        ? Math.min(held, QUIET_NANOS)
+        : Math.min(held, nextLook(TimeUnit.NANOSECONDS.toMillis(held)));
   }
 
   /** When somebody looks again who has waited for so many milliseconds, in nanoseconds. */
@@ -98,6 +131,13 @@ public final class Rhythm {
       left -= pause;
     }
     return TimeUnit.MILLISECONDS.toNanos(LAST_LOOKS + LATE);
+  }
+
+  /** The pause that keeps transactions so many nanoseconds apart on average. Call after each. */
+  public long spacing(long least) {
+    long now = System.nanoTime();
+    paced = now + Math.min(least, Math.max(paced - now, -BURST * least) + least);
+    return Math.max(0, paced - now);
   }
 
   /** Leaves the write lock to others for so long from now on. */
@@ -133,7 +173,7 @@ public final class Rhythm {
       return true;
     }
     long rest = lastPause + patienceNanos / 2 - System.nanoTime();
-    if (rest <= 0 || !isBusy()) {
+    if (rest <= 0 || seenPause || !isBusy()) {
       return false;
     }
     LockSupport.parkNanos(rest);
@@ -141,19 +181,49 @@ public final class Rhythm {
   }
 
   /**
-   * Returns when it is this node's turn and probably nobody is in a transaction: just after a
-   * commit if another one is to be expected soon. An interrupt ends the waiting, too.
+   * Returns when it is this node's turn and nobody is in a transaction. Where that cannot be seen,
+   * it returns just after a commit if another one is to be expected soon. An interrupt ends the
+   * waiting, too.
    */
   public void awaitPause() {
     awaitTurn();
-    if (isBusy()) {
-      long begin = System.nanoTime();
-      while (!hasCommitted()
-          && System.nanoTime() - begin < patienceNanos
-          && !Thread.currentThread().isInterrupted()) {
-        LockSupport.parkNanos(LOOK_AGAIN_NANOS);
-      }
+    long begin = System.nanoTime();
+    boolean busy = isBusy();
+    seenPause = written && patienceNanos > 0 && !isSince(IDLE_NANOS) && awaitNoneOpen(begin);
+    while (busy && !seenPause && !hasCommitted() && isPatient(begin)) {
+      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
     }
     lastPause = System.nanoTime();
+  }
+
+  private boolean awaitNoneOpen(long begin) {
+    OpenTransactions now = open.get();
+    while (now == OpenTransactions.SOME && !alwaysOpen && isPatient(begin)) {
+      LockSupport.parkNanos(POLL_NANOS); // the release of a lock raises no event
+      now = open.get();
+    }
+    alwaysOpen = now == OpenTransactions.SOME;
+    return now == OpenTransactions.NONE;
+  }
+
+  private boolean isPatient(long begin) {
+    return System.nanoTime() - begin < patienceNanos && !Thread.currentThread().isInterrupted();
+  }
+
+  /**
+   * Call with the write lock held, just before the commit.
+   *
+   * @throws WriteYieldedException if a transaction has begun since the pause: roll back, and wait
+   *     again
+   */
+  public void confirmPause() {
+    if (seenPause
+        && yields < MOST_YIELDS
+        && System.nanoTime() - lastPause < SHORT_NANOS
+        && open.get() == OpenTransactions.SOME) {
+      yields++;
+      throw new WriteYieldedException();
+    }
+    yields = 0;
   }
 }

@@ -44,6 +44,7 @@ public final class RowRules {
   private long covered;
 
   private List<Conflict> removed = List.of();
+  private boolean remembersWriters = true;
 
   public RowRules(
       ApplyTransaction tx, WriterWindow window, int self, long file, ProtocolRules rules) {
@@ -91,7 +92,15 @@ public final class RowRules {
     }
   }
 
+  /** Whether the keys of further change sets enter the writer window. */
+  void rememberWriters(boolean remember) {
+    remembersWriters = remember;
+  }
+
   private void addWriters(ChangeSet changes, long position, int slot) {
+    if (!remembersWriters) {
+      return;
+    }
     long[] hashes = changes.rows().stream().mapToLong(RowImage::keyHash).toArray();
     WriterEntry writer = new WriterEntry(position, slot, changes.origin(), changes.file(), hashes);
     window.add(writer);
@@ -113,6 +122,9 @@ public final class RowRules {
     inserted.add(captured);
     new MoveRules(tx, window, rules).apply(placed.moved(), captured, own, position);
     ChangeSet changes = placed.changes();
+    if (!own) {
+      tx.expect(changes.rows());
+    }
     Collisions collisions = new Collisions(tx, window, rules, changes, own, position);
     List<Step> steps = new ArrayList<>(changes.rows().size());
     for (RowImage image : changes.rows()) {

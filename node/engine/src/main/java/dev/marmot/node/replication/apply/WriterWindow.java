@@ -22,9 +22,12 @@ import org.jspecify.annotations.Nullable;
  * their keys only then.
  */
 public final class WriterWindow {
+  /** Beyond so many steps, reading the window again is not much slower than undoing them. */
+  private static final int MOST_UNDONE = 4_096;
+
   private final int capacity;
   private final Deque<WriterEntry> entries = new ArrayDeque<>();
-  private final KeyHashMap<WriterEntry> newest = new KeyHashMap<>();
+  private KeyHashMap<WriterEntry> newest = new KeyHashMap<>();
 
   /** The newest of the entries, whose keys are not in the map yet. */
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
@@ -37,6 +40,11 @@ public final class WriterWindow {
   /** Position of the newest record that is of another file than the last one. */
   private long beforeLastWriter = -1;
 
+  /** What undoes the steps since {@link #mark}, newest first; null if they cannot be undone. */
+  private @Nullable Deque<Runnable> undo;
+
+  private long markedRepeats;
+
   public WriterWindow(int capacity, List<WriterEntry> stored, long start) {
     this.capacity = capacity;
     this.start = start;
@@ -47,7 +55,9 @@ public final class WriterWindow {
   @Nullable WriterEntry lastWriter(long keyHash) {
     while (!unsorted.isEmpty()) {
       WriterEntry entry = unsorted.removeFirst();
+      onRollBack(() -> unsorted.addFirst(entry));
       for (long hash : entry.keyHashes()) {
+        keepForRollBack(hash, entry);
         newest.put(hash, entry);
       }
     }
@@ -136,6 +146,67 @@ public final class WriterWindow {
     }
   }
 
+  /** Forgets all positions up to this one. */
+  void forgetThrough(long position) {
+    undo = null;
+    entries.clear();
+    unsorted.clear();
+    newest = new KeyHashMap<>();
+    keys = 0;
+    start = position + 1;
+  }
+
+  /** A transaction begins. */
+  void mark() {
+    long markedStart = start;
+    int markedKeys = keys;
+    long markedWriter = beforeLastWriter;
+    markedRepeats = repeated.noted();
+    undo = new ArrayDeque<>();
+    onRollBack(
+        () -> {
+          start = markedStart;
+          keys = markedKeys;
+          beforeLastWriter = markedWriter;
+        });
+  }
+
+  /** The transaction is over. */
+  void unmark() {
+    undo = null;
+  }
+
+  /**
+   * Returns to the {@link #mark}; false if that is not possible, so that the window must be
+   * discarded.
+   */
+  boolean rollBack() {
+    Deque<Runnable> steps = undo;
+    undo = null;
+    if (steps == null || repeated.noted() != markedRepeats) {
+      return false;
+    }
+    steps.forEach(Runnable::run);
+    return true;
+  }
+
+  private void onRollBack(Runnable step) {
+    if (undo != null && undo.size() < MOST_UNDONE) {
+      undo.addFirst(step);
+    } else {
+      undo = null;
+    }
+  }
+
+  /** Call before an entry takes or gives up a key. */
+  private void keepForRollBack(long hash, WriterEntry entry) {
+    if (undo != null) {
+      WriterEntry before = newest.get(hash);
+      onRollBack(
+          before == null ? () -> newest.remove(hash, entry) : () -> newest.put(hash, before));
+    }
+  }
+
   private void insert(WriterEntry entry) {
     WriterEntry last = entries.peekLast();
     if (last != null && !isOf(last, entry.origin(), entry.file())) {
@@ -144,16 +215,24 @@ public final class WriterWindow {
     entries.addLast(entry);
     keys += entry.keyHashes().length;
     unsorted.addLast(entry);
+    onRollBack(
+        () -> {
+          entries.removeLast();
+          unsorted.removeLast();
+        });
   }
 
   /** The oldest one, which has left the entries already. */
   private void forget(WriterEntry entry) {
     keys -= entry.keyHashes().length;
+    onRollBack(() -> entries.addFirst(entry));
     if (unsorted.size() > entries.size()) {
       unsorted.removeFirst();
+      onRollBack(() -> unsorted.addFirst(entry));
       return;
     }
     for (long hash : entry.keyHashes()) {
+      keepForRollBack(hash, entry);
       newest.remove(hash, entry);
     }
   }

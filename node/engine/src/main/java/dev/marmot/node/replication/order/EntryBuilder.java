@@ -48,6 +48,9 @@ public final class EntryBuilder {
     if (item.hasTerm() || item.getRecord().getContinued()) {
       return WireFeature.PRIMARY.format();
     }
+    if (item.getRecord().getJoined()) {
+      return WireFeature.WHOLE_TRANSACTIONS.format();
+    }
     if (item.getRecord().getUnfinished()) {
       return WireFeature.UNFINISHED_RECORDS.format();
     }
@@ -68,5 +71,13 @@ public final class EntryBuilder {
         || record.getSchemaCount() > 0
         || record.getSchemaChunks() > 0
         || record.getChecksumsCount() > 0;
+  }
+
+  /** Whether an entry holds the parts of a large transaction, and nothing else. */
+  public static boolean hasParts(OrderLogEntry entry) {
+    return entry.getItemsCount() > 0
+        && entry.getItems(0).getRecord().getJoined()
+        && entry.getItemsList().stream()
+            .allMatch(item -> item.hasRecord() && !standsAlone(item.getRecord()));
   }
 }

@@ -175,7 +175,13 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** Beyond the writer window a row keeps its key unless another node can have taken it. */
     FORGOTTEN_ROWS_STAY,
     /** And it moves if one can. */
-    INSERTS_ARE_REMEMBERED;
+    INSERTS_ARE_REMEMBERED,
+    /** The records of all parts of a large transaction are proposed in one entry. */
+    PARTS_SHARE_AN_ENTRY,
+    /** The origin captures again only when it has applied that entry. */
+    CAPTURE_AFTER_PARTS,
+    /** An entry with too many keys to remember makes the node forget all earlier writers. */
+    OVERFLOW_FORGETS_WRITERS;
 
     /** Those that the simulation of Raft and its scripts cover; the others need SQLite files. */
     public static Set<Rule> ofLogs() {
@@ -185,6 +191,11 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** Those that matter only where tables have key blocks. */
     public static Set<Rule> ofKeyBlocks() {
       return EnumSet.range(KEYS_FOLLOW, INSERTS_ARE_REMEMBERED);
+    }
+
+    /** Those that matter only for transactions that exceed a change set. */
+    public static Set<Rule> ofLargeTransactions() {
+      return EnumSet.range(PARTS_SHARE_AN_ENTRY, OVERFLOW_FORGETS_WRITERS);
     }
 
     /** Those that matter only in a cluster with a primary. */

@@ -17,6 +17,7 @@ import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 /** Cuts what was captured into chunks and writes its record. Immutable. */
@@ -47,51 +48,75 @@ public final class Cutter {
 
   /** The same; with {@code continued} it counts only together with the change sets that follow. */
   InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines, boolean continued) {
+    List<RowImage> outline = new ArrayList<>(captured.rows().size());
+    InFlight f =
+        cut(
+            id,
+            captured,
+            Record.newBuilder().setContinued(continued),
+            inlineLimit,
+            rows -> outline.addAll(ChangeSetCodec.outlines(rows)));
+    if (captured.schema().isEmpty()) {
+      outlines.add(f.record(), outline);
+    }
+    return f;
+  }
+
+  /** A part of a large transaction: its record is small, and none of its rows stays in memory. */
+  InFlight part(ChangeSetId id, CapturedChanges captured, boolean continued) {
+    return cut(
+        id,
+        captured,
+        Record.newBuilder().setContinued(continued).setJoined(!captured.complete()),
+        0,
+        rows -> {});
+  }
+
+  private InFlight cut(
+      ChangeSetId id,
+      CapturedChanges captured,
+      Record.Builder record,
+      int inlineBelow,
+      Consumer<List<RowImage>> sliced) {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
     List<Piece> pieces = new ArrayList<>();
     Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
     if (!captured.schema().isEmpty()
-        && schema.getSerializedSize() + inlineLimit > rules.chunkBytes()) {
+        && schema.getSerializedSize() + inlineBelow > rules.chunkBytes()) {
       addPieces(pieces, schema.toByteString(), 1);
     }
     int schemaChunks = pieces.size();
-    List<RowImage> outline = new ArrayList<>(captured.rows().size());
     for (List<RowImage> rows : Slicer.slice(captured.rows(), rules.pieceBytes())) {
       addPieces(pieces, rows);
-      outline.addAll(ChangeSetCodec.outlines(rows));
+      sliced.accept(rows);
     }
     boolean inline =
         pieces.size() == 1
             && pieces.size() > schemaChunks
-            && pieces.get(0).bytes().size() < inlineLimit;
-    Record.Builder record =
-        Record.newBuilder()
-            .setId(id.toWire())
-            .setChecksum(Checksum.of(pieces.stream().map(Piece::bytes).toList()))
-            .setMaxSeq(captured.maxSeq())
-            .setNewestSeq(captured.newest().seq())
-            .setMark(captured.newest().mark())
-            .setFile(captured.file())
-            .setBase(captured.base())
-            .setSchemaVersion(captured.schemaVersion())
-            .addAllSchema(schemaChunks == 0 ? captured.schema() : List.of())
-            .setSchemaChunks(schemaChunks)
-            .setCapturedMillis(captured.atMillis())
-            .setUnfinished(captured.unfinished())
-            .setContinued(continued)
-            .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
-            .addAllChecksums(captured.checksums());
+            && pieces.get(0).bytes().size() < inlineBelow;
+    record
+        .setId(id.toWire())
+        .setChecksum(Checksum.of(pieces.stream().map(Piece::bytes).toList()))
+        .setMaxSeq(captured.maxSeq())
+        .setNewestSeq(captured.newest().seq())
+        .setMark(captured.newest().mark())
+        .setFile(captured.file())
+        .setBase(captured.base())
+        .setSchemaVersion(captured.schemaVersion())
+        .addAllSchema(schemaChunks == 0 ? captured.schema() : List.of())
+        .setSchemaChunks(schemaChunks)
+        .setCapturedMillis(captured.atMillis())
+        .setUnfinished(captured.unfinished())
+        .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
+        .addAllChecksums(captured.checksums());
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());
     }
     Record done = record.setChunks(pieces.size()).build();
-    InFlight f = new InFlight(id, done, outline.size(), Slicer.rawBytes(captured.rows()));
+    InFlight f = new InFlight(id, done, captured.rows().size(), Slicer.rawBytes(captured.rows()));
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
-    if (captured.schema().isEmpty()) {
-      outlines.add(done, outline);
-    }
     return f;
   }
 

@@ -18,6 +18,7 @@ public final class InFlight {
   private final List<Piece> pieces = new ArrayList<>();
   private final Attempt recordAttempt = new Attempt();
   private long bytes;
+  private boolean joinsNext;
 
   InFlight(ChangeSetId id, Record record, int rows, long rawBytes) {
     this.id = id;
@@ -25,6 +26,7 @@ public final class InFlight {
     this.rows = rows;
     this.rawBytes = rawBytes;
     this.bytes = record.getInlineRows().size();
+    this.joinsNext = record.getJoined();
   }
 
   void addPiece(ByteString compressed, boolean continues, int shard) {
@@ -67,12 +69,33 @@ public final class InFlight {
     return pieces.stream().allMatch(piece -> piece.attempt().isCommitted());
   }
 
+  /** Whether its record waits for that of the next change set, to share an entry with it. */
+  boolean joinsNext() {
+    return joinsNext;
+  }
+
+  /** No further part follows in its entry. */
+  void endEntry() {
+    joinsNext = false;
+  }
+
+  /** Frees the chunks that are committed; only the record can be proposed again. */
+  void dropCommittedChunks() {
+    for (Piece piece : pieces) {
+      if (piece.attempt.isCommitted()) {
+        bytes -= piece.compressed.size();
+        piece.compressed = ByteString.EMPTY;
+      }
+    }
+  }
+
   /** One chunk and where it goes. */
   public static final class Piece {
     private final int index;
-    private final ByteString compressed;
+
     private final boolean continues;
     private final Attempt attempt = new Attempt();
+    private ByteString compressed;
     private int shard;
 
     private Piece(int index, ByteString compressed, boolean continues, int shard) {

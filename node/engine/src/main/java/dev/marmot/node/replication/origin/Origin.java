@@ -18,6 +18,7 @@ import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.LogRow;
@@ -32,7 +33,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +61,7 @@ public final class Origin {
   private final ChunkSender chunkSender;
   private final Outlines outlines;
   private final Deque<Fence> fences = new ArrayDeque<>();
-  private final Deque<InFlight> flight = new ArrayDeque<>();
+  private final Flight flight;
 
   /** Ids of the schema changes that were sent in this epoch. */
   private final Set<Long> sentSchema = new HashSet<>();
@@ -79,6 +79,7 @@ public final class Origin {
   private long formatDeadline = Long.MAX_VALUE;
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
+  private volatile long partRows;
 
   /**
    * @param self this node's id
@@ -106,6 +107,7 @@ public final class Origin {
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);
     this.outlines = chunks.outlines();
+    this.flight = new Flight(options, rules, outlines);
     store.sendDocumentsIf(() -> options.allowed().test(WireFeature.DOCUMENTS));
     this.recordSender = new RecordSender(proposals, rules);
   }
@@ -123,7 +125,7 @@ public final class Origin {
     capturedSeq = 0;
     continuing = false;
     newest = LogRow.NONE;
-    land(f -> true);
+    flight.land(f -> true);
     sentSchema.clear();
     hello = new Attempt();
     recordSender = new RecordSender(proposals, rules);
@@ -159,12 +161,13 @@ public final class Origin {
     }
     if (ready || !rules.keep(Rule.CAPTURE_WHEN_READY)) {
       while (capture(state, now)) {
-        chunkSender.send(flight, now);
+        chunkSender.send(flight.all(), now);
       }
     }
-    chunkSender.send(flight, now);
-    recordSender.send(flight, now);
-    progress = new Progress(epoch, flight.size(), ready);
+    chunkSender.send(flight.all(), now);
+    recordSender.send(flight.all(), now);
+    progress = new Progress(epoch, flight.all().size(), ready);
+    partRows = flight.partRows();
     return Math.min(wakeAt(ready), now < gatherUntil ? gatherUntil : Long.MAX_VALUE);
   }
 
@@ -172,11 +175,11 @@ public final class Origin {
   private void decide(ReplicaState state) {
     LastApplied last = state.lastOf(self);
     // A part is applied only after the last one, and must make room for that.
-    land(
+    flight.land(
         f ->
             OrderState.covers(last, f.id())
                 || (f.record().getContinued() && f.recordAttempt().isCommitted()));
-    for (InFlight f : flight) {
+    for (InFlight f : flight.all()) {
       long at = f.recordAttempt().committedAt();
       if (at >= 0 && at <= state.position()) {
         f.recordAttempt().again(); // it was a gap
@@ -185,15 +188,6 @@ public final class Origin {
     if (hello.committedAt() >= 0 && hello.committedAt() <= state.position()) {
       hello.again();
     }
-  }
-
-  private void land(Predicate<InFlight> over) {
-    for (InFlight f : flight) {
-      if (over.test(f)) {
-        outlines.remove(f.id());
-      }
-    }
-    flight.removeIf(over);
   }
 
   private void sayHello(long now) {
@@ -206,15 +200,17 @@ public final class Origin {
 
   /** Takes one change set from the file; false when there is nothing to take or no room for it. */
   private boolean capture(ReplicaState state, long now) {
-    long bytes = flight.stream().mapToLong(InFlight::bytes).sum();
-    if (flight.size() >= options.window() || bytes >= options.windowBytes()) {
+    if (!flight.hasRoom()) {
       return false;
     }
     LastApplied last = state.lastOf(self);
     boolean sameFile = last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
     boolean after = sameFile && rules.keep(Rule.CAPTURE_AFTER_MAX_SEQ);
     long from = Math.max(capturedSeq, after ? last.maxSeq() : 0);
-    Fence fence = continuing ? null : fences.poll(); // it would count as the last part
+    Fence fence =
+        continuing || flight.awaitsParts()
+            ? null
+            : fences.poll(); // it would count as the last part
     if (fence != null) {
       LogRow known = newest.seq() == 0 && sameFile ? last.newest() : newest;
       flight.add(cutter.fence(nextId(), fence, from, known, state));
@@ -228,12 +224,25 @@ public final class Origin {
     long newestSeq = store.newestSeq();
     large.look(newestSeq, now);
     long waiting = newestSeq - from;
-    if (waiting <= 0 || (!flight.isEmpty() && !continuing && waiting < options.gatherRows())) {
+    if (waiting <= 0) {
+      flight.endParts();
       return false;
     }
-    Optional<CapturedChanges> captured = store.capture(from, large.limits(from));
+    if (flight.underWay() > 0
+        && !continuing
+        && !flight.awaitsParts()
+        && waiting < options.gatherRows()) {
+      return false;
+    }
+    CaptureLimits limits = large.limits(from);
+    Optional<CapturedChanges> captured =
+        store.capture(from, joins() ? options.limits().orAll() : limits);
     if (captured.isEmpty()) {
       return large.forget();
+    }
+    if (flight.awaitsParts() && standsAlone(captured.get())) {
+      flight.endParts();
+      return false; // it is captured again behind them
     }
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
     withholds = standby && captured.get().hasCommits();
@@ -256,20 +265,42 @@ public final class Origin {
     CapturedChanges changes = standby ? taken.with(List.of()) : withoutSent(taken);
     boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
     boolean part = !changes.complete() && state.writers().hasOneWriter() && !standby;
-    flight.add(
-        cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part));
+    boolean joined =
+        flight.awaitsParts()
+            || (joins()
+                && !standby
+                && !changes.complete()
+                && changes.schema().isEmpty()
+                && changes.checksums().isEmpty());
+    InFlight next =
+        joined
+            ? cutter.part(nextId(), changes, part)
+            : cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part);
+    flight.add(next);
     continuing = part;
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = taken.maxSeq();
     newest = taken.newest();
     log.atDebug()
-        .addKeyValue("changeSet", flight.getLast().id())
+        .addKeyValue("changeSet", next.id())
         .addKeyValue("rows", taken.rows().size())
-        .addKeyValue("bytes", flight.getLast().bytes())
+        .addKeyValue("bytes", next.bytes())
         .addKeyValue("changeLogRow", capturedSeq)
         .log("captured");
     countSplit(taken);
     gatherUntil = now + options.gatherMillis(taken.rows().size(), taken.complete());
+  }
+
+  /** Whether parts share an entry now. Those of a primary's migration do not. */
+  private boolean joins() {
+    return options.whole()
+        && options.allowed().test(WireFeature.WHOLE_TRANSACTIONS)
+        && (flight.awaitsParts() || !continuing);
+  }
+
+  /** Whether it needs an entry of its own. */
+  private boolean standsAlone(CapturedChanges captured) {
+    return !captured.checksums().isEmpty() || captured.schema().stream().anyMatch(this::isUnsent);
   }
 
   /** A new cluster needs a moment to learn that all its members know key blocks. */
@@ -279,18 +310,21 @@ public final class Origin {
     return now < formatDeadline;
   }
 
-  /** The file lists its schema changes until they are ordered, the state of an index only once. */
   private CapturedChanges withoutSent(CapturedChanges captured) {
-    List<SchemaPart> news =
-        captured.schema().stream()
-            .filter(part -> !part.getSearchIndexes().isEmpty() || sentSchema.add(part.getId()))
-            .toList();
+    List<SchemaPart> news = captured.schema().stream().filter(this::isUnsent).toList();
+    news.forEach(part -> sentSchema.add(part.getId()));
     return captured.with(news);
+  }
+
+  /** The file lists its schema changes until they are ordered, the state of an index only once. */
+  private boolean isUnsent(SchemaPart part) {
+    return !part.getSearchIndexes().isEmpty() || !sentSchema.contains(part.getId());
   }
 
   /** What is larger than a change set may be, a long backlog too, is not one transaction there. */
   private void countSplit(CapturedChanges captured) {
-    if (!captured.complete()) {
+    boolean split = !captured.complete() && !flight.awaitsParts();
+    if (split) {
       splits.incrementAndGet();
       if (!splitting) {
         log.atWarn()
@@ -302,7 +336,7 @@ public final class Origin {
                     + " transactions");
       }
     }
-    splitting = !captured.complete();
+    splitting = split;
   }
 
   private ChangeSetId nextId() {
@@ -310,7 +344,7 @@ public final class Origin {
   }
 
   private long wakeAt(boolean ready) {
-    long at = Math.min(chunkSender.wakeAt(flight), recordSender.wakeAt(flight));
+    long at = Math.min(chunkSender.wakeAt(flight.all()), recordSender.wakeAt(flight.all()));
     return ready ? at : Math.min(at, hello.wakeAt());
   }
 
@@ -342,6 +376,11 @@ public final class Origin {
   /** How often a change set was cut off because of its size. Thread-safe. */
   public long splits() {
     return splits.get();
+  }
+
+  /** Rows so far of the large transaction that is being sent; 0 if there is none. Thread-safe. */
+  public long partRows() {
+    return partRows;
   }
 
   /** How far this node's own changes are. Thread-safe. */

@@ -17,6 +17,9 @@ import java.util.function.Predicate;
  * @param inlineLimit change sets with fewer compressed bytes travel inside their record; 0 = never
  * @param retryAfter first pause before something that failed is proposed again; doubles up to 16
  *     times
+ * @param sendsAhead whether change sets that are ordered leave room for more before they are
+ *     applied here
+ * @param whole whether other nodes apply a transaction that exceeds the limits at once
  * @param allowed whether all members understand a feature now
  */
 public record OriginOptions(
@@ -27,8 +30,10 @@ public record OriginOptions(
     CaptureLimits limits,
     int inlineLimit,
     Duration retryAfter,
+    boolean sendsAhead,
+    boolean whole,
     Predicate<WireFeature> allowed) {
-  /** For a cluster whose members all have this version. */
+  /** For a cluster whose members all have this version; it splits, and does not send ahead. */
   public OriginOptions(
       int window,
       long windowBytes,
@@ -45,13 +50,24 @@ public record OriginOptions(
         limits,
         inlineLimit,
         retryAfter,
+        false,
+        false,
         feature -> true);
   }
 
   /** What a node uses unless told otherwise. */
   public static final OriginOptions DEFAULT =
       new OriginOptions(
-          4, 8 << 20, 500, 25, new CaptureLimits(20_000, 16 << 20), 0, Duration.ofMillis(100));
+          4,
+          8 << 20,
+          500,
+          25,
+          new CaptureLimits(20_000, 16 << 20),
+          0,
+          Duration.ofMillis(100),
+          true,
+          true,
+          feature -> true);
 
   private static final int ROWS_A_MILLISECOND = 4;
 
@@ -72,13 +88,31 @@ public record OriginOptions(
   public OriginOptions withMostRows(int rows) {
     CaptureLimits other = new CaptureLimits(rows, limits.bytes());
     return new OriginOptions(
-        window, windowBytes, gatherRows, mostGatherMillis, other, inlineLimit, retryAfter, allowed);
+        window,
+        windowBytes,
+        gatherRows,
+        mostGatherMillis,
+        other,
+        inlineLimit,
+        retryAfter,
+        sendsAhead,
+        whole,
+        allowed);
   }
 
   /** The same with another inline limit. */
   public OriginOptions withInlineLimit(int bytes) {
     return new OriginOptions(
-        window, windowBytes, gatherRows, mostGatherMillis, limits, bytes, retryAfter, allowed);
+        window,
+        windowBytes,
+        gatherRows,
+        mostGatherMillis,
+        limits,
+        bytes,
+        retryAfter,
+        sendsAhead,
+        whole,
+        allowed);
   }
 
   /** The same for a cluster that may have older members. */
@@ -91,6 +125,23 @@ public record OriginOptions(
         limits,
         inlineLimit,
         retryAfter,
+        sendsAhead,
+        whole,
         features);
+  }
+
+  /** The same with large transactions that arrive whole, or in parts. */
+  public OriginOptions withWhole(boolean atOnce) {
+    return new OriginOptions(
+        window,
+        windowBytes,
+        gatherRows,
+        mostGatherMillis,
+        limits,
+        inlineLimit,
+        retryAfter,
+        sendsAhead,
+        atOnce,
+        allowed);
   }
 }

@@ -1,11 +1,15 @@
 package dev.marmot.node.replication.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class RhythmTest {
@@ -93,6 +97,83 @@ final class RhythmTest {
 
     assertThat(rhythm.isQuiet()).isFalse();
     await().until(rhythm::isQuiet);
+  }
+
+  @Test
+  void awaitPause_noTransactionIsOpen_waitsForNoCommit() {
+    AtomicLong looks = new AtomicLong();
+    Rhythm rhythm =
+        new Rhythm(() -> Math.min(1, looks.getAndIncrement()), () -> OpenTransactions.NONE, LONG);
+
+    rhythm.awaitPause();
+
+    assertThat(looks).as("at the start, and once before the write").hasValue(2);
+    assertThat(rhythm.gather()).isFalse();
+  }
+
+  @Test
+  void awaitPause_aTransactionIsOpen_untilItEnds() {
+    AtomicLong looks = new AtomicLong();
+    Rhythm rhythm =
+        new Rhythm(
+            commits::incrementAndGet,
+            () -> looks.incrementAndGet() < 10 ? OpenTransactions.SOME : OpenTransactions.NONE,
+            LONG);
+
+    rhythm.awaitPause();
+
+    assertThat(looks).hasValue(10);
+  }
+
+  @Test
+  void awaitPause_aReaderStays_isWaitedForOnce() {
+    AtomicLong looks = new AtomicLong();
+    Rhythm rhythm =
+        new Rhythm(
+            commits::incrementAndGet,
+            () -> {
+              looks.incrementAndGet();
+              return OpenTransactions.SOME;
+            },
+            Duration.ofMillis(20));
+    rhythm.awaitPause();
+    looks.set(0);
+
+    rhythm.awaitPause();
+
+    assertThat(looks).hasValue(1);
+  }
+
+  @Test
+  void confirmPause_aTransactionHasBegun_yields() {
+    AtomicLong looks = new AtomicLong();
+    Rhythm rhythm =
+        new Rhythm(
+            commits::incrementAndGet,
+            () -> looks.incrementAndGet() == 1 ? OpenTransactions.NONE : OpenTransactions.SOME,
+            LONG);
+
+    await()
+        .untilAsserted(
+            () -> { // a slow write is not repeated
+              looks.set(0);
+              assertThatThrownBy(
+                      () -> {
+                        rhythm.awaitPause();
+                        rhythm.confirmPause();
+                      })
+                  .isInstanceOf(WriteYieldedException.class);
+            });
+  }
+
+  @Test
+  void spacing_afterARest_allowsAFewTransactionsAtOnce() {
+    Rhythm rhythm = new Rhythm(commits::get, LONG);
+    await().pollDelay(Duration.ofMillis(200)).until(() -> true);
+
+    assertThat(rhythm.spacing(TimeUnit.MILLISECONDS.toNanos(50))).isZero();
+    assertThat(LongStream.range(0, 10).map(i -> rhythm.spacing(LONG.toNanos())).max())
+        .hasValue(LONG.toNanos());
   }
 
   private static Duration timed(Runnable work) {

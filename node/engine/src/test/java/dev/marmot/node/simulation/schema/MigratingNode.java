@@ -69,6 +69,7 @@ final class MigratingNode implements AutoCloseable {
 
   private boolean standsStill;
   private boolean powerLosses = true;
+  private OriginOptions sending = OPTIONS;
   private ProtocolRules rules = ProtocolRules.ALL;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
   private @Nullable Life life;
@@ -109,6 +110,23 @@ final class MigratingNode implements AutoCloseable {
 
   MigratingNode without(Set<Rule> leftOut) {
     rules = new ProtocolRules(rules.windowKeys(), rules.pieceBytes(), rules.chunkBytes(), leftOut);
+    return this;
+  }
+
+  /** Sends ahead, and has large transactions applied at once. */
+  MigratingNode withWholeTransactions() {
+    sending =
+        new OriginOptions(
+            OPTIONS.window(),
+            4 << 10,
+            1,
+            0,
+            OPTIONS.limits(),
+            OPTIONS.inlineLimit(),
+            OPTIONS.retryAfter(),
+            true,
+            true,
+            OPTIONS.allowed());
     return this;
   }
 
@@ -158,7 +176,7 @@ final class MigratingNode implements AutoCloseable {
     Applier applier = new Applier(id, copy, store, chunks, MAX_ROWS, rules, new Holding());
     DecidedAhead decided =
         new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
-    Origin origin = new Origin(id, copy, store, decided, chunks, epochs, OPTIONS, rules, () -> {});
+    Origin origin = new Origin(id, copy, store, decided, chunks, epochs, sending, rules, () -> {});
     life = new Life(copy, real, interrupted, chunks, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();

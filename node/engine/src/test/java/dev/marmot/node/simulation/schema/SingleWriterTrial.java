@@ -50,6 +50,8 @@ final class SingleWriterTrial {
   /** One of so many commits is followed by a pause. */
   private final int haste;
 
+  private final boolean whole;
+
   private Optional<Bystander> bystander = Optional.empty();
   private Path firstPath = Path.of("");
   private boolean thirdIsAway;
@@ -64,6 +66,7 @@ final class SingleWriterTrial {
   SingleWriterTrial(long seed, Map<String, Integer> events, SchemaRule... leftOut) {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.events = events;
+    this.whole = seed % 2 == 0;
     this.haste = 1 + random.nextInt(4);
     this.leftOut = Set.of(leftOut);
   }
@@ -124,6 +127,9 @@ final class SingleWriterTrial {
                   new RandomApplication(id, file, random, false, line -> {}))
               .withoutPowerLosses()
               .withKeyBlocks());
+      if (whole) {
+        nodes.get(id - 1).withWholeTransactions();
+      }
       files.add(new SqlFile(file));
     }
     firstPath = place.resolve("n1.db");

@@ -53,6 +53,7 @@ record StatusHandler(
         .setAppliedChangeSets(replicator.counts().changeSets())
         .setAppliedRows(replicator.appliedRows())
         .setCatchingUp(health.catchingUp())
+        .setLargeTransaction(replicator.counts().largeTransaction())
         .setLongestApplyMillis(replicator.counts().longestMillis())
         .setPeerSecurity(config.security().words())
         .setClusterFormat(node.peers().clusterFormat())

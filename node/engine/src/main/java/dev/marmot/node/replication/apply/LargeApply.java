@@ -1,0 +1,65 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.Applier.Observer;
+import dev.marmot.node.replication.apply.Plan.Action;
+import dev.marmot.node.replication.apply.RowidRules.Placed;
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ApplyTransaction;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Applies the parts of a large transaction, one in memory at a time
+ * (docs/internals/protocol.md#large-transactions). Confined to the applier thread.
+ *
+ * @param echo whether a part is this node's own and changes no row
+ */
+record LargeApply(
+    Migrations migrations, Observer observer, Predicate<ChangeSet> echo, ProtocolRules rules) {
+  /** The keys of an entry are remembered up to so many times the writer window. */
+  private static final int MOST_WINDOWS = 4;
+
+  /**
+   * @param applied is told of each part
+   */
+  void apply(
+      Action.ApplyParts action,
+      long position,
+      ApplyTransaction tx,
+      RowRules rowRules,
+      WriterWindow writers,
+      Consumer<ChangeSet> applied) {
+    long room = (long) MOST_WINDOWS * rules.windowKeys();
+    boolean echoes = true;
+    for (int slot = 0; slot < action.parts().size(); slot++) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new CancellationException(
+            "cannot finish a large transaction: the node stops; it is applied after the next start");
+      }
+      ChangeSet part = action.parts().get(slot).get();
+      migrations.note(part, position);
+      room -= part.rows().size();
+      rowRules.rememberWriters(room >= 0);
+      echoes = echoes && echo.test(part);
+      Placed placed = new Placed(part, List.of());
+      if (echoes) {
+        tx.settleUpTo(part.maxSeq());
+        rowRules.echo(part, position, slot, false);
+      } else {
+        placed = rowRules.apply(part, position, slot);
+        observer.removing(rowRules.removed());
+      }
+      applied.accept(part);
+      observer.appliedPart(placed, slot + 1, action.parts().size());
+    }
+    rowRules.rememberWriters(true);
+    if (room < 0 && rules.keep(Rule.OVERFLOW_FORGETS_WRITERS)) {
+      writers.forgetThrough(position);
+      tx.forgetWriters();
+    }
+  }
+}

@@ -1,0 +1,248 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Transactions that exceed a change set, on SQLite files. {@code -Dschedules=} runs more of them.
+ */
+final class WholeTransactionsTest {
+  /** Five change sets, as in a real node. */
+  private static final int WINDOW = 5 * MigratingNode.MANY_ROWS;
+
+  /** Enough for the applier to suspend its triggers. */
+  private static final int ROWS = 750;
+
+  private static final int STEPS = 250;
+  private static final String SCHEMA =
+      "SELECT rowid||' '||sql FROM sqlite_schema UNION ALL SELECT * FROM pragma_schema_version";
+
+  @TempDir Path directory;
+
+  @Test
+  void noNode_showsAPartOfATransaction() throws Exception {
+    for (long seed = 1; seed <= Long.getLong("schedules", 4); seed++) {
+      schedule(seed, Set.of());
+    }
+  }
+
+  @Test
+  void concurrentWrite_beyondTheRememberedKeys_isInTheConflictLog() throws Exception {
+    overflow(Set.of());
+  }
+
+  @Test
+  void laterWriteOfTheOrigin_isNoConflict() throws Exception {
+    writeBehind(Set.of());
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.marmot.node.replication.order.ProtocolRules$Rule#ofLargeTransactions")
+  void rule_leftOut_isFound(Rule rule) {
+    Throwable thrown =
+        catchThrowable(
+            () -> {
+              switch (rule) {
+                case OVERFLOW_FORGETS_WRITERS -> overflow(Set.of(rule));
+                case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
+                default -> schedule(1, Set.of(rule));
+              }
+            });
+
+    assertThat(thrown).isInstanceOf(AssertionError.class);
+  }
+
+  /** With odd seeds node 1 alone writes; with even ones nodes 1 and 2, each its own table. */
+  private void schedule(long seed, Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(seed, ROWS, leftOut)) {
+      List<String> schema = cluster.files.get(1).query(SCHEMA);
+      int writers = 2 - (int) (seed % 2);
+      for (int i = 0; i < STEPS; i++) {
+        cluster.step(writers);
+        for (SqlFile file : cluster.files) {
+          assertThat(
+                  file.query(
+                      "SELECT count(DISTINCT round)||','||count(*) FROM t1 UNION SELECT count(DISTINCT round)||','||count(*) FROM t2"))
+              .as("seed %d, step %d", seed, i)
+              .containsExactly("1," + ROWS);
+        }
+      }
+      cluster.rest();
+      for (MigratingNode node : cluster.nodes) {
+        assertThat(cluster.files.get(node.id - 1).rows())
+            .as("seed %d", seed)
+            .isEqualTo(cluster.plain.rows());
+        assertThat(node.held()).isEmpty();
+        assertThat(cluster.files.get(1).query(SCHEMA)).isEqualTo(schema);
+        if (writers == 1) {
+          assertThat(node.conflicts()).as("seed %d", seed).isEmpty();
+        }
+      }
+    }
+  }
+
+  private void overflow(Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
+      cluster.write(1, "UPDATE t1 SET round=1");
+      cluster.order(1);
+      cluster.write(2, "UPDATE t1 SET round=2 WHERE id=" + 5 * WINDOW);
+      cluster.order(2);
+      cluster.rest();
+
+      assertThat(cluster.files.get(2).rows()).isEqualTo(cluster.plain.rows());
+      assertThat(cluster.nodes.get(2).conflicts()).hasSize(1);
+    }
+  }
+
+  private void writeBehind(Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
+      cluster.write(1, "UPDATE t1 SET round=1");
+      cluster.order(1);
+      cluster.write(1, "UPDATE t1 SET round=2 WHERE id=1");
+      cluster.order(1);
+      cluster.rest();
+
+      assertThat(cluster.files.get(2).rows()).isEqualTo(cluster.plain.rows());
+      assertThat(cluster.nodes.get(2).conflicts()).isEmpty();
+    }
+  }
+
+  /** Three nodes, and a plain file that gets all their writes. */
+  private final class Cluster implements AutoCloseable {
+    private final Random random;
+    private final SharedLogs logs = new SharedLogs();
+    private final List<MigratingNode> nodes = new ArrayList<>();
+    private final List<SqlFile> files = new ArrayList<>();
+    private final SqlFile plain;
+    private long now;
+
+    Cluster(long seed, int rows, Set<Rule> leftOut) throws Exception {
+      random = new Random(new SplittableRandom(seed).nextLong());
+      Path place = Files.createTempDirectory(directory, "seed");
+      plain = new SqlFile(place.resolve("plain.db"));
+      for (String table : List.of("t1", "t2")) {
+        plain.run(
+            "CREATE TABLE " + table + "(id INTEGER PRIMARY KEY, round INT, u INT UNIQUE, note)");
+        plain.run(
+            "INSERT INTO "
+                + table
+                + " WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n) SELECT i,0,i,0 FROM n LIMIT "
+                + rows);
+      }
+      for (int id = 1; id <= 3; id++) {
+        Path file = Files.copy(place.resolve("plain.db"), place.resolve("n" + id + ".db"));
+        nodes.add(
+            new MigratingNode(
+                    id,
+                    file,
+                    logs,
+                    new MigrationsTrial.QuickClock(),
+                    new SchemaPace(Duration.ofMillis(25), Duration.ofHours(1)),
+                    new RandomApplication(id, file, random, false, line -> {}))
+                .withoutPowerLosses()
+                .without(leftOut)
+                .withKeyBlocks(TablePatterns.NONE, WINDOW)
+                .withWholeTransactions());
+        files.add(new SqlFile(file));
+      }
+      rest();
+    }
+
+    void write(int node, String... statements) throws SQLException {
+      for (SqlFile file : List.of(plain, files.get(node - 1))) {
+        file.run("BEGIN IMMEDIATE");
+        for (String sql : statements) {
+          file.run(sql);
+        }
+        file.run("COMMIT");
+      }
+    }
+
+    void step(int writers) throws SQLException {
+      now += 50;
+      MigratingNode node = nodes.get(random.nextInt(3));
+      int writer = 1 + random.nextInt(writers);
+      String table = "t" + writer;
+      int choice = random.nextInt(100);
+      if (choice < 2) {
+        write(writer, "UPDATE " + table + " SET round=round+1");
+      } else if (choice < 3) { // the rows swap their unique values
+        write(
+            writer,
+            "UPDATE " + table + " SET u=-u",
+            "UPDATE %s SET round=round+1,u=%d+u".formatted(table, ROWS + 1));
+      } else if (choice < 10) {
+        write(
+            writer,
+            "UPDATE %s SET note=note+1 WHERE id=%d".formatted(table, 1 + random.nextInt(ROWS)));
+      } else if (!node.isUp()) {
+        node.start();
+      } else if (choice < 12) {
+        node.killAt(random.nextInt(12));
+      } else if (choice < 14) {
+        var unused = node.install(nodes.get(random.nextInt(3)));
+      } else if (choice < 65) {
+        node.send(now);
+        for (int i = random.nextInt(8); i > 0; i--) {
+          logs.commitOne(random);
+        }
+      } else {
+        node.deliver(1 + random.nextInt(20));
+        node.apply();
+      }
+    }
+
+    /** Has a node's writes ordered; nobody applies them. */
+    void order(int node) {
+      for (int i = 0; i < 30; i++) {
+        now += 1_000;
+        nodes.get(node - 1).send(now);
+        logs.commitAll(random);
+      }
+    }
+
+    void rest() {
+      for (int round = 0; round < 100; round++) {
+        for (MigratingNode node : nodes) {
+          if (!node.isUp()) {
+            node.start();
+          }
+          node.killAt(0);
+          order(node.id);
+        }
+        nodes.forEach(MigratingNode::catchUp);
+        if (nodes.stream().allMatch(MigratingNode::isQuiet)) {
+          return;
+        }
+      }
+      throw new IllegalStateException(
+          "not quiet: " + nodes.stream().map(MigratingNode::describe).toList());
+    }
+
+    @Override
+    public void close() throws SQLException {
+      for (MigratingNode node : nodes) {
+        node.close();
+        files.get(node.id - 1).close();
+      }
+      plain.close();
+    }
+  }
+}
