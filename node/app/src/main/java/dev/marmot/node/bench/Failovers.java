@@ -77,7 +77,7 @@ final class Failovers {
       long begin = System.nanoTime();
       primary.freeze(true);
       try {
-        Thread.sleep(NOTICED.toMillis());
+        Thread.sleep(NOTICED.toMillis()); // the proxy does not tell when it has noticed
         var unused = writeAfter(client, row);
         return System.nanoTime() - begin;
       } finally {

@@ -24,7 +24,7 @@ final class Headline {
     List<Measurement> theirs =
         new ArrayList<>(other.map(it -> loads(it, options)).orElse(List.of()));
     List<Measurement> ours = new ArrayList<>(loads(marmot, options));
-    Thread.sleep(REST.toMillis());
+    Thread.sleep(REST.toMillis()); // a node returns memory only after an idle time
     ours.addAll(atRest(marmot, options.nodes()));
     if (other.isEmpty()) {
       return ours;

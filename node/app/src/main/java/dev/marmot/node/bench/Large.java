@@ -66,7 +66,7 @@ final class Large {
           for (LocalNode one : rig.cluster().nodes()) {
             memory = Math.max(memory, Processes.residentMebibytes(one).orElse(0));
           }
-          Thread.sleep(POLL_MILLIS);
+          Thread.sleep(POLL_MILLIS); // nobody tells when a file has the rows
         }
       }
     }
