@@ -408,6 +408,8 @@
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
+          <!-- The names of local variables would add 250 KB to the jar. -->
+          <debuglevel>source,lines</debuglevel>
           <showWarnings>true</showWarnings>
           <fork>false</fork>
           <compilerArgs>
