@@ -45,7 +45,7 @@ const REASONS = {
   DELETED: "A concurrent delete won.", DISPLACED: "Another row took this row's UNIQUE value.",
   EQUAL: "Both nodes wrote the same values.", DROPPED: "The table or column was dropped concurrently.", SCHEMA: "A concurrent schema change won.",
   RENUMBERED: "Both rows were kept. This one got a new key.", PENDING: "The row conflicted with a pending local write.",
-  ORPHANED: "A merge did not take the row that this one references. Insert its values as a new row with SQL.",
+  ORPHANED: "The row that this one references was deleted or lost. Insert its values as a new row with SQL.",
   ROLLED_BACK: "Its node was not the primary any more, and had not sent it.",
 };
 
@@ -56,6 +56,7 @@ function Conflict({ entry, open }) {
       h("strong", {}, entry.table), " ", h("code", {}, key), " ", h("span", { class: "tag" }, words(entry.reason)),
       ` ${entry.losingOrigin ? name(entry.losingOrigin) : "an unknown node"} lost to ${entry.winningOrigin ? name(entry.winningOrigin) : "an unknown node"}, ${time(entry.timeMillis)}`),
     h("p", {}, REASONS[entry.reason]),
+    entry.lostColumns?.length > 0 && h("p", { class: "lost-columns" }, "Lost columns: ", listed(entry.lostColumns, (column) => h("bdi", {}, h("code", {}, column)))),
     h("div", { class: "sides" },
       h(Side, { title: "Losing version", values: entry.losing, other: entry.present, none: "The losing write was a delete." }),
       h(Side, { title: "Current row", values: entry.present, other: entry.losing, none: "The row does not exist." })),

@@ -22,6 +22,11 @@ public interface ApplyTransaction extends AutoCloseable {
    */
   default void writeAhead(List<ReplicaRow> rows) {}
 
+  /** Empty for a store that cannot merge, in whose order log no row says what was done to it. */
+  default Optional<MergeTarget> merging() {
+    return Optional.empty();
+  }
+
   /** The image under another key, where that is one integer. */
   RowImage under(RowImage image, long key);
 

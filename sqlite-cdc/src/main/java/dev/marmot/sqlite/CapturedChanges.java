@@ -57,6 +57,22 @@ public record CapturedChanges(
         checksums);
   }
 
+  /** The same with other rows. */
+  public CapturedChanges withRows(List<RowImage> other) {
+    return new CapturedChanges(
+        other,
+        maxSeq,
+        newest,
+        base,
+        schemaVersion,
+        file,
+        complete,
+        schema,
+        atMillis,
+        unfinished,
+        checksums);
+  }
+
   /** The same for a cluster that does not know {@link #unfinished}. */
   public CapturedChanges withoutUnfinished() {
     return new CapturedChanges(
@@ -88,18 +104,7 @@ public record CapturedChanges(
                         ? row
                         : row.numbered(false, RowImage.KeyOwnership.NONE))
             .toList();
-    return new CapturedChanges(
-        fixed,
-        maxSeq,
-        newest,
-        base,
-        schemaVersion,
-        file,
-        complete,
-        schema,
-        atMillis,
-        unfinished,
-        checksums);
+    return withRows(fixed);
   }
 
   /** Rows of a schema that nobody changed. */

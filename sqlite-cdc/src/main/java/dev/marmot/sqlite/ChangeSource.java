@@ -22,6 +22,9 @@ public interface ChangeSource {
   /** Rows of full-text and R-Tree tables are captured only while all nodes can apply them. */
   default void sendDocumentsIf(BooleanSupplier allowed) {}
 
+  /** Rows say what was done to them only while all nodes can merge them. */
+  default void sendEditsIf(BooleanSupplier allowed) {}
+
   /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows
    * that cannot travel (NULL in a key, more bytes than are sent) are held here and reported by

@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param position order log index at which it lost
  * @param losingOrigin node that wrote it, 0 when it is no longer known
  * @param now a tombstone of the row under the key that it has got, if it is {@link
- *     Reason#RENUMBERED}
+ *     Reason#RENUMBERED}; of the row that has its children, if it is {@link Reason#DISPLACED}
  * @param onlyIfWrittenIn present if the image lost only in case another node wrote it in this
  *     range; a store that can rule that out logs nothing. Never stored
  */
@@ -61,13 +61,20 @@ public record Conflict(
     return now.map(row -> List.of(losing, row)).orElse(List.of(losing));
   }
 
+  /** The columns whose values lost; none if the whole row did. */
+  public List<String> lostColumns() {
+    return losing.edit().former().stream()
+        .map(former -> losing.shape().columns().get(former.column()))
+        .toList();
+  }
+
   /** Why an image lost. */
   public enum Reason {
     /** A concurrent write of the same row was ordered later. */
     OVERWRITTEN,
     /** Two nodes inserted different rows under the same key; this one was ordered first. */
     INSERTED_TWICE,
-    /** A concurrent delete of the same row was ordered later. */
+    /** The row was deleted concurrently. */
     DELETED,
     /** A concurrent write took a value that a UNIQUE index allows only once. */
     DISPLACED,
@@ -93,7 +100,7 @@ public record Conflict(
     RENUMBERED,
     /** Its node had not sent it when it lost the right to write, or never had that right. */
     ROLLED_BACK,
-    /** The first start merged its file, and the row that it references was not taken. */
+    /** The row that it references was deleted concurrently, or lost. */
     ORPHANED,
     /** Written by earlier versions: a local write that was not ordered yet stood in the way. */
     PENDING

@@ -2,6 +2,7 @@ package dev.marmot.sqlite;
 
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Takes a snapshot into the live file, in one transaction (docs/internals/protocol.md#install, the
@@ -68,6 +69,16 @@ public interface InstallTransaction extends AutoCloseable {
 
   /** What is remembered of rows that moved becomes the snapshot's. */
   void replaceMoves();
+
+  /** The same transaction, for single rows. Empty for a store that cannot merge. */
+  default Optional<ApplyTransaction> rows() {
+    return Optional.empty();
+  }
+
+  /** The local row of a pending key, or a tombstone. Only where there are {@link #rows}. */
+  default RowImage local(PendingKey key) {
+    throw new UnsupportedOperationException("cannot read a pending row: this store does not merge");
+  }
 
   void position(long term, long index);
 

@@ -35,6 +35,11 @@ public interface ReplicaRow {
 
   // --- The row in its table.
 
+  /** Whether the table replicates here. */
+  default boolean hasTable() {
+    return true;
+  }
+
   /** Whether writing rows of the table can collide on a secondary UNIQUE index. */
   boolean hasUniqueIndexes();
 

@@ -52,5 +52,38 @@ public interface ReplicaStore
    * @param slot place of the record among the records at its position, from 0
    * @param keyHashes {@link RowImage#keyHash} of each row; handed over, not copied, never changed
    */
-  record WriterEntry(long position, int slot, int origin, long file, long[] keyHashes) {}
+  record WriterEntry(long position, int slot, int origin, long file, long[] keyHashes) {
+    private static final int SORT_SHIFT = 28;
+
+    /** What a record did to keys. It has one entry for each sort. */
+    public enum Sort {
+      /** Rows that do not say what was done to them; each may be a new one. */
+      OTHER,
+      PATCHED,
+      INSERTED,
+      DELETED,
+      UPDATED_WHOLE;
+
+      private static final List<Sort> ALL = List.of(values());
+
+      public static Sort of(Edit edit) {
+        return switch (edit.kind()) {
+          case NONE -> OTHER;
+          case WHOLE -> UPDATED_WHOLE;
+          case INSERT -> INSERTED;
+          case DELETE -> DELETED;
+          default -> PATCHED;
+        };
+      }
+
+      /** The sort is stored in the high bits of the slot, which earlier formats left empty. */
+      public int in(int slot) {
+        return slot | (ALL.indexOf(this) << SORT_SHIFT);
+      }
+    }
+
+    public Sort sort() {
+      return Sort.ALL.get(slot >>> SORT_SHIFT);
+    }
+  }
 }

@@ -1,7 +1,9 @@
 package dev.marmot.sqlite;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 
 /**
  * The full row at the moment of capture, or a tombstone when there was none. Immutable.
@@ -27,8 +29,8 @@ public record RowImage(
     boolean inserted,
     boolean resent,
     boolean movable,
-    KeyOwnership ownership) {
-
+    KeyOwnership ownership,
+    Edit edit) {
   /** Whose block had the key of an inserted row. */
   public enum KeyOwnership {
     /** The row may have been there before, or its table has no key blocks. */
@@ -42,6 +44,23 @@ public record RowImage(
     public static KeyOwnership of(boolean own, boolean foreign) {
       return foreign ? FOREIGN : own ? OWN : NONE;
     }
+  }
+
+  /** An image of a table that does not merge. */
+  public RowImage(
+      TableShape shape,
+      List<SqliteValue> key,
+      List<SqliteValue> values,
+      boolean tombstone,
+      boolean over,
+      long keyHash,
+      boolean inserted,
+      boolean resent,
+      boolean movable,
+      KeyOwnership ownership) {
+    this(
+        shape, key, values, tombstone, over, keyHash, inserted, resent, movable, ownership,
+        Edit.NONE);
   }
 
   /** An image of a table without key blocks. */
@@ -75,6 +94,45 @@ public record RowImage(
     return new RowImage(shape, key, values, false, false, keyHash);
   }
 
+  /** The same, but a tombstone stays one. */
+  public RowImage content() {
+    return tombstone ? keyOnly() : plain();
+  }
+
+  /** The same with what its writer did, and whether that kept a foreign write away. */
+  public RowImage edited(Edit how, boolean unseen) {
+    return new RowImage(
+        shape,
+        key,
+        values,
+        tombstone,
+        unseen,
+        keyHash,
+        inserted && !how.isPatch(),
+        resent,
+        movable,
+        how.isPatch() ? KeyOwnership.NONE : ownership,
+        how);
+  }
+
+  /** The same with its values, and the former values of a patch, converted alike. */
+  public RowImage converted(UnaryOperator<List<SqliteValue>> conversion) {
+    RowImage after = with(conversion.apply(values));
+    if (edit.former().isEmpty()) {
+      return after;
+    }
+    List<SqliteValue> before = new ArrayList<>(values);
+    edit.former().forEach(former -> before.set(former.column(), former.value()));
+    List<SqliteValue> now = conversion.apply(before);
+    return after.edited(
+        new Edit(
+            edit.kind(),
+            edit.former().stream()
+                .map(it -> new Edit.Former(it.column(), now.get(it.column()), it.counter()))
+                .toList()),
+        over);
+  }
+
   /** A tombstone of the same row. */
   public RowImage keyOnly() {
     return new RowImage(shape, key, List.of(), true, false, keyHash);
@@ -90,25 +148,45 @@ public record RowImage(
    */
   public RowImage under(List<SqliteValue> newKey, long newKeyHash) {
     return new RowImage(
-        shape, newKey, values, tombstone, false, newKeyHash, inserted, resent, movable, ownership);
+        shape,
+        newKey,
+        values,
+        tombstone,
+        false,
+        newKeyHash,
+        inserted,
+        resent,
+        movable,
+        ownership,
+        edit);
   }
 
   /** The same with what is known of its key. */
   public RowImage numbered(boolean mayMove, KeyOwnership block) {
     return new RowImage(
-        shape, key, values, tombstone, over, keyHash, inserted, resent, mayMove, block);
+        shape, key, values, tombstone, over, keyHash, inserted, resent, mayMove, block, edit);
   }
 
   /** The same, and its origin had seen nothing of what is under the key. */
   public RowImage unseeing() {
     return new RowImage(
-        shape, key, values, tombstone, true, keyHash, inserted, resent, movable, ownership);
+        shape, key, values, tombstone, true, keyHash, inserted, resent, movable, ownership, edit);
   }
 
   /** The same with other values. */
   public RowImage with(List<SqliteValue> other) {
     return new RowImage(
-        shape, key, other, tombstone, over, keyHash, inserted, resent, movable, ownership);
+        shape,
+        key,
+        other,
+        tombstone,
+        over,
+        keyHash,
+        inserted,
+        resent,
+        movable,
+        ownership,
+        other.isEmpty() ? Edit.of(edit.kind()) : edit);
   }
 
   /** The key, where it is one integer. */

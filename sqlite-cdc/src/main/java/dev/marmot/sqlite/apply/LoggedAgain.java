@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
@@ -7,6 +8,7 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,6 +26,7 @@ final class LoggedAgain {
   private final List<Row> rows = new ArrayList<>();
 
   private final Set<Row> documents = new HashSet<>();
+  private final Set<RowKey> pending = new HashSet<>();
   private boolean sends = true;
 
   private record Row(TableSchema table, List<SqliteValue> key, boolean resent) {}
@@ -35,6 +38,22 @@ final class LoggedAgain {
   void begin() {
     rows.clear();
     documents.clear();
+    pending.clear();
+  }
+
+  /** The key also counts as pending for the rest of this transaction. */
+  void addPending(TableSchema table, List<SqliteValue> key, RowKey canonical) {
+    if (pending.add(canonical)) {
+      add(table, key);
+    }
+  }
+
+  boolean hasPending() {
+    return !pending.isEmpty();
+  }
+
+  boolean isPending(RowKey key) {
+    return !pending.isEmpty() && pending.contains(key);
   }
 
   void add(TableSchema table, List<SqliteValue> key) {
@@ -78,8 +97,10 @@ final class LoggedAgain {
   }
 
   /** Logs their keys as if the application had written them. */
-  void log(Connection connection) throws SQLException {
+  void log(Connection connection, MergeState merging) throws SQLException {
     for (Row row : sends ? rows : List.<Row>of()) {
+      CanonicalKey keys = new CanonicalKey(row.table(), tracker.tables().schema().encoding());
+      merging.wroteUnknown(keys.keyHash(keys.encode(row.key())));
       long number = row.table().id() + (row.resent() ? HookSql.RESENT : 0);
       try (CastQuery insert = ChangeLog.insertion(connection, number, row.key().size())) {
         StandbyTrigger.bypass(connection, insert.bind(row.key())::update);

@@ -2,7 +2,10 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
@@ -21,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * transaction. Each transaction adds what the log gained since the last.
  */
 public final class PendingKeys implements AutoCloseable {
+  /** Fewer rows of the log are not worth a read transaction before the write lock is taken. */
+  private static final long FEW_ROWS = 50;
+
+  private final Connection connection;
   private final Query insert;
   private final Query select;
   private final Query settle;
@@ -44,6 +51,7 @@ public final class PendingKeys implements AutoCloseable {
   private @Nullable Unread unread;
 
   private PendingKeys(Connection connection) throws SQLException {
+    this.connection = connection;
     insert = new Query(connection, "INSERT OR REPLACE INTO temp.__marmot_pending VALUES(?1,?2,?3)");
     select = new Query(connection, "SELECT seq FROM temp.__marmot_pending WHERE tbl=?1 AND k=?2");
     settle = new Query(connection, "DELETE FROM temp.__marmot_pending WHERE tbl=?1 AND k=?2");
@@ -145,6 +153,33 @@ public final class PendingKeys implements AutoCloseable {
           read = seq;
           return add(log, tables, seq, id, row);
         });
+  }
+
+  /**
+   * Reads a long tail of the log in a transaction of its own, while everybody may write.
+   *
+   * @return the newest row that it has read; 0 for a short tail
+   */
+  long readAhead(SchemaTracker<TableWriter> tracker, long applied, long newest)
+      throws SQLException {
+    if (newest - readUpTo(applied) <= FEW_ROWS) {
+      return 0;
+    }
+    Statements.execute(connection, "BEGIN");
+    boolean done = false;
+    try {
+      if (tracker.current()) { // in the state of the file that is read
+        readTail(tracker.changeLog(), tracker.tables(), applied);
+      }
+      Statements.execute(connection, "COMMIT");
+      done = true;
+      return committed();
+    } finally {
+      if (!done) {
+        rolledBack();
+        Waiting.undo(connection);
+      }
+    }
   }
 
   private void lookAtTable() throws SQLException {

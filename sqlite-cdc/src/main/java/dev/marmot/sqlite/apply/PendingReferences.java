@@ -42,6 +42,7 @@ public final class PendingReferences {
   public PendingReferences(WriteSide side, List<RowMove> moves) {
     this.side = side;
     for (RowMove move : moves) {
+      side.merging().invalidate();
       moved
           .computeIfAbsent(Sql.fold(move.table()), table -> new HashMap<>())
           .put(move.from(), move.to());
@@ -167,6 +168,7 @@ public final class PendingReferences {
       WriteSide side, TableWriter table, List<SqliteValue> from, List<SqliteValue> to)
       throws SQLException {
     side.triggers().suspend(table.schema());
+    side.merging().invalidate();
     table.move(from, to);
     byte[] old = table.rowKey(from).canonical();
     byte[] now = table.rowKey(to).canonical();

@@ -37,6 +37,11 @@ final class RowWithoutTable extends SqliteRow {
   public void settle() {}
 
   @Override
+  public boolean hasTable() {
+    return false;
+  }
+
+  @Override
   public boolean hasUniqueIndexes() {
     return false;
   }

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.KeyReference;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
@@ -48,6 +49,7 @@ public final class SqliteTransaction implements ApplyTransaction {
   private final NextState next;
   private final OpenTransaction open;
   private final RowContext rows;
+  private final SqliteMerging merging;
   private final List<WriterEntry> writers = new ArrayList<>();
   private final Map<String, Integer> expected = new HashMap<>();
   private OptionalLong freedNanos = OptionalLong.empty();
@@ -61,6 +63,7 @@ public final class SqliteTransaction implements ApplyTransaction {
     this.open = new OpenTransaction(side);
     this.rows =
         new RowContext(open, side, new RowsRead(), new Vacated(), new HashMap<>(), new HashMap<>());
+    this.merging = new SqliteMerging(this, rows, before.newestOwnSeq());
   }
 
   /** Takes the write lock; nothing of the transaction exists when this fails. */
@@ -83,6 +86,11 @@ public final class SqliteTransaction implements ApplyTransaction {
     return find(image);
   }
 
+  @Override
+  public Optional<MergeTarget> merging() {
+    return Optional.of(merging);
+  }
+
   private SqliteRow find(RowImage written) {
     ImageFit fit = side.images().of(written);
     if (fit.isGone()) {
@@ -103,6 +111,9 @@ public final class SqliteTransaction implements ApplyTransaction {
 
   @Override
   public void expect(List<RowImage> images) {
+    if (!images.isEmpty()) {
+      side.merging().foreignWrite();
+    }
     if (side.migration().isPresent()) {
       return;
     }
@@ -126,6 +137,11 @@ public final class SqliteTransaction implements ApplyTransaction {
       neighbours += written;
       others += plain.size() - written;
     }
+  }
+
+  /** Tables were written by other statements. */
+  public void forgetReadRows() {
+    rows.read().clear();
   }
 
   /** Identity of the image's row by this node's schema. */
@@ -331,7 +347,7 @@ public final class SqliteTransaction implements ApplyTransaction {
           if (neighbours > MANY_ROWS + others) {
             WriteSettings.trimCache(side.connection());
           }
-          side.commit(ApplicationTransactions.of(side.connection())::confirmApply);
+          side.commit(next.toState(), ApplicationTransactions.of(side.connection())::confirmApply);
         });
     freedNanos = OptionalLong.of(System.nanoTime());
     open.committed();

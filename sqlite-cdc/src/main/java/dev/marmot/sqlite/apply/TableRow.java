@@ -13,7 +13,6 @@ import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A row of a table that replicates here. Confined to the applier thread. */
 final class TableRow extends SqliteRow {
-  /** Every image of a table with UNIQUE indexes is compared with what is hidden in it. */
-  private static final int MOST_HIDDEN_COMPARED = 256;
 
   private final TableWriter table;
   private final @Nullable List<SqliteValue> values;
@@ -63,7 +60,7 @@ final class TableRow extends SqliteRow {
 
   @Override
   public OptionalLong pending() {
-    if (isUnloggedDocument()) {
+    if (isUnloggedDocument() || in.side().again().isPending(key())) {
       return OptionalLong.of(Long.MAX_VALUE); // the commit logs it
     }
     if (in.side().pending().areNone()) {
@@ -162,6 +159,7 @@ final class TableRow extends SqliteRow {
   /** Its image was written together with others. */
   void wasWritten() {
     in.read().forget(key());
+    in.side().merging().wrote(image());
     writtenAhead = true;
   }
 
@@ -182,6 +180,11 @@ final class TableRow extends SqliteRow {
       in.side().triggers().suspend(table.schema());
       in.read().forget(key());
       WriteResult result = table.write(image(), vacated);
+      if (result instanceof WriteResult.Stored) {
+        in.side().merging().wrote(image());
+      } else {
+        in.side().merging().wroteUnknown(image().keyHash());
+      }
       tell(before);
       return result;
     } catch (SQLException e) {
@@ -222,6 +225,7 @@ final class TableRow extends SqliteRow {
           in.read().forget(key());
           if (values != null) {
             table.delete(values);
+            in.side().merging().wrote(image().keyOnly());
           }
         });
   }
@@ -271,7 +275,7 @@ final class TableRow extends SqliteRow {
           ? Optional.empty()
           : repairs().flatMap(RowRepairs::overrideInherited);
     }
-    return isUnloggedDocument()
+    return isUnloggedDocument() || in.side().again().isPending(key())
         ? Optional.empty()
         : repairs().flatMap(repairs -> repairs.overrideResend(fit, covered));
   }
@@ -340,13 +344,9 @@ final class TableRow extends SqliteRow {
 
   @Override
   public List<Parked> parkedColliders() {
-    if (image().tombstone() || !hasUniqueIndexes() || !in.kept().parked().any()) {
-      return List.of();
-    }
-    List<Parked> colliders = new ArrayList<>();
-    open.judge(
-        "compare with deferred rows", () -> colliders.addAll(new KeptColliders(in, this).parked()));
-    return colliders;
+    return image().tombstone() || !hasUniqueIndexes() || !in.kept().parked().any()
+        ? List.of()
+        : open.judge("compare with deferred rows", new KeptColliders(in, this)::parked);
   }
 
   @Override
@@ -359,16 +359,8 @@ final class TableRow extends SqliteRow {
 
   @Override
   public void hide() {
-    // What a row hides comes back when that one gets another key.
-    boolean tooMany =
-        hasUniqueIndexes()
-            && open.get(
-                "count shadowed rows",
-                () ->
-                    !in.side().contested().mayMove(table, image())
-                        && in.kept().hidden().of(table.schema().name()).size()
-                            >= MOST_HIDDEN_COMPARED);
-    if (tooMany) {
+    if (hasUniqueIndexes()
+        && open.get("count shadowed rows", new KeptColliders(in, this)::areTooMany)) {
       unhide(); // not known is always right: the others tell what they know
     } else {
       super.hide();
@@ -389,6 +381,7 @@ final class TableRow extends SqliteRow {
     in.read().forget(key());
     StoredRow room = in.vacated().remove(key());
     if (room != null) {
+      in.side().merging().wroteUnknown(image().keyHash());
       open.run("put a row back", () -> table.putBack(room));
     }
   }

@@ -32,14 +32,10 @@ public final class WriteSide implements AutoCloseable {
   /** Rows of the change log that may be read while the application waits: some milliseconds. */
   private static final long MOST_ROWS_UNDER_LOCK = 5_000;
 
-  /** Fewer are not worth a look before the lock is taken. */
-  private static final long FEW_ROWS = 50;
-
   /** An application that writes faster than its log can be read must not stop applying. */
   private static final int MOST_LOCKS = 10;
 
   private final Connection connection;
-  private final Query beginDeferred;
   private final Query beginImmediate;
   private final TriggerGuard guard;
   private final Query commit;
@@ -59,6 +55,7 @@ public final class WriteSide implements AutoCloseable {
   private final LoggedAgain again;
   private final StoreOptions options;
   private final ReservedKeys keys;
+  private final MergeState merging;
   private long applied;
   private long seqFloor;
   private long newest;
@@ -88,7 +85,8 @@ public final class WriteSide implements AutoCloseable {
             options.schema().isPresent());
     this.images = new FittedImages(tracker, options);
     this.again = new LoggedAgain(tracker);
-    this.beginDeferred = new Query(connection, "BEGIN");
+    this.merging = new MergeState(connection, memory, tracker, options);
+
     this.beginImmediate = new Query(connection, "BEGIN IMMEDIATE");
     this.guard = new TriggerGuard(connection);
     this.commit = new Query(connection, "COMMIT");
@@ -207,6 +205,10 @@ public final class WriteSide implements AutoCloseable {
     return keys;
   }
 
+  public MergeState merging() {
+    return merging;
+  }
+
   Bookkeeping books() {
     return books;
   }
@@ -248,10 +250,9 @@ public final class WriteSide implements AutoCloseable {
     applied = state.newestOwnSeq();
     boolean later = !reads && pending.mayReadLater();
     for (int locks = 1; migration == null; locks++) {
-      if (later) {
-        refresh();
-      } else {
-        readAhead();
+      refresh();
+      if (!later) {
+        seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, newestSeq.number(0)));
       }
       settled.catchUp(newestSeq.number(0));
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
@@ -267,6 +268,7 @@ public final class WriteSide implements AutoCloseable {
       throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
+    merging.begin(migration == null ? OptionalLong.of(newest) : OptionalLong.empty());
     again.begin();
     guard.begin();
     settled.settle(newest);
@@ -305,6 +307,7 @@ public final class WriteSide implements AutoCloseable {
   public void logWasCut() throws SQLException {
     restartLog();
     seqFloor = 0;
+    merging.invalidate();
   }
 
   private void restartLog() throws SQLException {
@@ -327,29 +330,6 @@ public final class WriteSide implements AutoCloseable {
     pending.readTail(tracker.changeLog(), tracker.tables(), applied);
   }
 
-  /** Reads a long tail of the log while everybody may write. */
-  private void readAhead() throws SQLException {
-    refresh();
-    newest = newestSeq.number(0);
-    if (newest - pending.readUpTo(applied) <= FEW_ROWS) {
-      return;
-    }
-    beginDeferred.update();
-    boolean done = false;
-    try {
-      if (tracker.current()) { // in the state of the file that is read
-        pending.readTail(tracker.changeLog(), tracker.tables(), applied);
-      }
-      commit.update();
-      seqFloor = Math.max(seqFloor, pending.committed());
-      done = true;
-    } finally {
-      if (!done) {
-        rollback();
-      }
-    }
-  }
-
   /** {@link System#nanoTime} of when the present transaction got the write lock. */
   long lockedNanos() {
     return lockedNanos;
@@ -369,16 +349,17 @@ public final class WriteSide implements AutoCloseable {
   /** From now on the hooks log what this transaction writes, as if the application wrote it. */
   public void logWrites() throws SQLException {
     guard.logWrites();
+    merging.invalidate();
   }
 
   /** {@code confirm} runs when nothing but the commit is left, and may throw. */
-  public void commit(Runnable confirm) throws SQLException {
+  public void commit(ReplicaState state, Runnable confirm) throws SQLException {
     kept.conflicts().trim();
     triggers.restore(tracker.schemaVersion());
     guard.end(newest);
-    again.log(connection);
+    again.log(connection, merging);
     confirm.run();
-    commit.update();
+    merging.commit(state, kept.keepsAway(), commit::update);
     migration = null;
     settled.committed();
     seqFloor = Math.max(seqFloor, pending.committed());

@@ -62,7 +62,7 @@ public final class ChangeLog implements AutoCloseable {
             .mapToObj(i -> "octet_length(k%d)>%d".formatted(i, RowReader.MOST_KEY_BYTES))
             .collect(Collectors.joining(" OR "));
     String select =
-        "SELECT seq,tbl" + keys + ",(" + large + ") FROM main.__marmot_change_log WHERE seq";
+        "SELECT seq,tbl" + keys + ",(" + large + "),mark FROM main.__marmot_change_log WHERE seq";
     return new ChangeLog(connection, select, width, schema);
   }
 
@@ -231,6 +231,11 @@ public final class ChangeLog implements AutoCloseable {
     return logged < HookSql.POSSIBLE || possible.isDelete(number, row.number(0))
         ? number
         : Hooks.NO_TABLE;
+  }
+
+  /** Whether a row of the log, which names a table, says that its row was deleted. */
+  public boolean isDelete(Query.Row row, Cause cause) throws SQLException {
+    return cause.table() >= HookSql.POSSIBLE || row.number(3 + width) >= HookSql.DELETED / 2;
   }
 
   public PossibleDeletes possibleDeletes() {

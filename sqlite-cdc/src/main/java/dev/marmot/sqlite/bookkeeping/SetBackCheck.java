@@ -101,7 +101,7 @@ public final class SetBackCheck implements AutoCloseable {
           "its change log ends with row %d, and had row %d".formatted(newest, floor));
     }
     for (LogRow row : seen) {
-      if (mark.bind(1, row.seq()).number(row.mark()) != row.mark()) {
+      if ((int) mark.bind(1, row.seq()).number(row.mark()) != row.mark()) {
         return Optional.of("row %d of its change log is a different one".formatted(row.seq()));
       }
     }

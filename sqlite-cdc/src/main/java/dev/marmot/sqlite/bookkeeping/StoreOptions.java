@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.bookkeeping;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
 
 /**
@@ -25,6 +27,7 @@ import java.util.function.IntSupplier;
  * @param keepBoth whether of two rows that were inserted under one INTEGER PRIMARY KEY, which
  *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
  * @param schema how changes of the schema replicate; empty: they are made on each node by hand
+ * @param leftOut empty, except in the simulation
  */
 public record StoreOptions(
     String name,
@@ -36,7 +39,8 @@ public record StoreOptions(
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
     boolean keepBoth,
-    Optional<SchemaPace> schema) {
+    Optional<SchemaPace> schema,
+    Set<MergeRule> leftOut) {
   /** Most rows of the conflict log unless set otherwise. */
   public static final int DEFAULT_CONFLICT_ROWS = 100_000;
 
@@ -68,7 +72,8 @@ public record StoreOptions(
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
         false,
-        Optional.empty());
+        Optional.empty(),
+        Set.of());
   }
 
   /** The same, but snapshots are made in this directory. */
@@ -83,19 +88,40 @@ public record StoreOptions(
         maxRowBytes,
         keysOf,
         keepBoth,
-        schema);
+        schema,
+        leftOut);
   }
 
   /** The same with other excluded tables. */
   public StoreOptions withExcluded(TablePatterns patterns) {
     return new StoreOptions(
-        name, patterns, conflictRows, poll, clock, staging, maxRowBytes, keysOf, keepBoth, schema);
+        name,
+        patterns,
+        conflictRows,
+        poll,
+        clock,
+        staging,
+        maxRowBytes,
+        keysOf,
+        keepBoth,
+        schema,
+        leftOut);
   }
 
   /** The same with another size from which on rows are not sent. */
   public StoreOptions withMaxRowBytes(long bytes) {
     return new StoreOptions(
-        name, excluded, conflictRows, poll, clock, staging, bytes, keysOf, keepBoth, schema);
+        name,
+        excluded,
+        conflictRows,
+        poll,
+        clock,
+        staging,
+        bytes,
+        keysOf,
+        keepBoth,
+        schema,
+        leftOut);
   }
 
   /** The same, and keys that SQLite chooses by sequence are this node's alone. */
@@ -110,7 +136,8 @@ public record StoreOptions(
         maxRowBytes,
         Optional.of(owner),
         keepBoth,
-        schema);
+        schema,
+        leftOut);
   }
 
   /** What the hooks do about rows that changed while nobody logged them. */
@@ -130,19 +157,30 @@ public record StoreOptions(
         maxRowBytes,
         keysOf,
         keepBoth,
-        Optional.of(pace));
+        Optional.of(pace),
+        leftOut);
   }
 
   /** The same, and both of two rows that were inserted under one key stay, or not. */
   public StoreOptions withKeepBoth(boolean both) {
     return new StoreOptions(
-        name, excluded, conflictRows, poll, clock, staging, maxRowBytes, keysOf, both, schema);
+        name,
+        excluded,
+        conflictRows,
+        poll,
+        clock,
+        staging,
+        maxRowBytes,
+        keysOf,
+        both,
+        schema,
+        leftOut);
   }
 
   /** The same with another size of the conflict log. */
   public StoreOptions withConflictRows(IntSupplier most) {
     return new StoreOptions(
-        name, excluded, most, poll, clock, staging, maxRowBytes, keysOf, keepBoth, schema);
+        name, excluded, most, poll, clock, staging, maxRowBytes, keysOf, keepBoth, schema, leftOut);
   }
 
   /** Reads schemas as the store has to see them. */
@@ -162,5 +200,25 @@ public record StoreOptions(
   /** True, except in the simulation. */
   public boolean keeps(SchemaRule rule) {
     return schema.isEmpty() || !schema.get().leftOut().contains(rule);
+  }
+
+  public boolean keeps(MergeRule rule) {
+    return leftOut.isEmpty() || !leftOut.contains(rule);
+  }
+
+  /** For the simulation. */
+  public StoreOptions without(Set<MergeRule> rules) {
+    return new StoreOptions(
+        name,
+        excluded,
+        conflictRows,
+        poll,
+        clock,
+        staging,
+        maxRowBytes,
+        keysOf,
+        keepBoth,
+        schema,
+        Set.copyOf(rules));
   }
 }

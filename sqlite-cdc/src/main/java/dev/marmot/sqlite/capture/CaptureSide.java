@@ -20,6 +20,8 @@ import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptAway;
+import dev.marmot.sqlite.patch.BeforeImages;
+import dev.marmot.sqlite.patch.LogView;
 import dev.marmot.sqlite.search.IndexCapture;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
@@ -29,9 +31,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The capture connection: reads the log's tail and the rows behind it in one read transaction.
@@ -55,6 +59,7 @@ public final class CaptureSide implements AutoCloseable {
   private final Query newestSeq;
   private final Query mark;
   private final HeldBack heldBack;
+  private final BeforeImages beforeImages;
   private final List<HeldBack.Entry> tooLarge = new ArrayList<>();
   private final List<HeldBack.Entry> withdrawn = new ArrayList<>();
   private final List<HeldBack.Entry> fits = new ArrayList<>();
@@ -64,12 +69,14 @@ public final class CaptureSide implements AutoCloseable {
   private volatile BooleanSupplier sendsDocuments = () -> false;
   private long newestVersion = -1;
   private long newest;
+  private @Nullable LogView view;
 
   private CaptureSide(
       Connection connection,
       Hooks hooks,
       BookkeepingMemory memory,
       WalRowids wal,
+      BeforeImages beforeImages,
       StoreOptions options)
       throws SQLException {
     this.connection = connection;
@@ -89,6 +96,7 @@ public final class CaptureSide implements AutoCloseable {
     this.heldBack = HeldBack.open(connection, options.clock());
     this.indexes = new IndexCapture(connection);
     this.wal = wal;
+    this.beforeImages = beforeImages;
     this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
     this.keptAway = new KeptAway(connection);
     this.newestSeq = new Query(connection, "SELECT max(seq) FROM main.__marmot_change_log");
@@ -103,9 +111,10 @@ public final class CaptureSide implements AutoCloseable {
       Hooks hooks,
       BookkeepingMemory memory,
       WalRowids wal,
+      BeforeImages beforeImages,
       StoreOptions options)
       throws SQLException {
-    return new CaptureSide(connection, hooks, memory, wal, options);
+    return new CaptureSide(connection, hooks, memory, wal, beforeImages, options);
   }
 
   /**
@@ -154,7 +163,7 @@ public final class CaptureSide implements AutoCloseable {
       }
       if (documents.isNeeded()) {
         beginLogged();
-        end.update();
+        endLogged();
       }
       newest = newestSeq.number(0);
       newestVersion = version;
@@ -176,40 +185,63 @@ public final class CaptureSide implements AutoCloseable {
       long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
     beginLogged();
     try {
-      return tracker.isKnown()
-          ? read(
+      if (!tracker.isKnown()) {
+        return Optional.empty();
+      }
+      Optional<CapturedChanges> read =
+          read(
               afterSeq,
               tracker.known().isPresent() ? schema.begin(afterSeq, limits) : limits,
-              state)
-          : Optional.empty();
+              state);
+      if (read.isEmpty()) {
+        return read;
+      }
+      view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
+      return Optional.of(beforeImages.describe(view, afterSeq, read.get(), this::shadowed));
     } finally {
-      end.update();
+      endLogged();
     }
   }
 
-  /** Begins a read transaction in which the change log names every changed row and document. */
+  private List<RowImage> shadowed(RowImage row) throws SQLException {
+    return keptAway.shadowed(
+        Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key()));
+  }
+
+  /**
+   * Begins a read transaction in which the change log names every changed row and document, and
+   * which the before-images fit until {@link #endLogged}.
+   */
   private void beginLogged() throws SQLException {
-    boolean begun = false;
-    try {
-      documents.prepare();
-      while (!begun) {
+    documents.prepare();
+    while (true) {
+      boolean current;
+      boolean begun = false;
+      beforeImages.lock();
+      try {
         begin.update();
-        if (!tracker.current()) {
-          end.update();
-          tracker.refresh(seqFloor);
-          documents.prepare();
-        } else if (documents.findsChanged()) {
-          end.update();
-          documents.log();
-        } else {
-          begun = true;
+        current = tracker.current();
+        begun = current && !documents.findsChanged();
+      } finally {
+        if (!begun) {
+          beforeImages.unlock();
+          Waiting.undo(connection);
         }
       }
-    } finally {
-      if (!begun) {
-        Waiting.undo(connection);
+      if (begun) {
+        return;
+      } else if (current) {
+        documents.log();
+      } else {
+        tracker.refresh(seqFloor);
+        documents.prepare();
       }
     }
+  }
+
+  private void endLogged() throws SQLException {
+    beforeImages.unlock();
+    end.update();
   }
 
   private Optional<CapturedChanges> read(long afterSeq, CaptureLimits limits, ReplicaState state)

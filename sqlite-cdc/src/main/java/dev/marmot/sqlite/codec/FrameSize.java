@@ -28,7 +28,7 @@ public final class FrameSize {
       List.of(
           Set.of(ChangeSetRows.TABLES_FIELD_NUMBER),
           Set.of(TableRows.ROWS_FIELD_NUMBER),
-          Set.of(Row.KEY_FIELD_NUMBER, Row.VALUES_FIELD_NUMBER),
+          Set.of(Row.KEY_FIELD_NUMBER, Row.VALUES_FIELD_NUMBER, Row.FORMER_FIELD_NUMBER),
           Set.of());
 
   private FrameSize() {}

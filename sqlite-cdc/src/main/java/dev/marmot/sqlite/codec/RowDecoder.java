@@ -6,6 +6,7 @@ import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.TableRows;
 import dev.marmot.proto.v1.Value;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -30,11 +31,15 @@ final class RowDecoder {
   /** What a value takes in memory at least, beyond its bytes in the message. */
   private static final int VALUE_BYTES = 10;
 
+  private static final List<Edit.Kind> KINDS = List.of(Edit.Kind.values());
+
   private final byte[] raw;
   private final CodedInputStream in;
   private final List<RowImage> rows = new ArrayList<>();
   private final List<SqliteValue> key = new ArrayList<>();
   private final List<SqliteValue> values = new ArrayList<>();
+  private final List<Integer> changed = new ArrayList<>();
+  private final List<SqliteValue> former = new ArrayList<>();
   private long valuesRead;
 
   RowDecoder(byte[] raw) {
@@ -104,6 +109,9 @@ final class RowDecoder {
     boolean movable = false;
     boolean own = false;
     boolean foreign = false;
+    int kind = 0;
+    changed.clear();
+    former.clear();
     key.clear();
     values.clear();
     int outer = in.pushLimit(in.readRawVarint32());
@@ -119,6 +127,9 @@ final class RowDecoder {
         case (Row.MOVABLE_FIELD_NUMBER << 3) | VARINT -> movable = in.readBool();
         case (Row.OWN_BLOCK_FIELD_NUMBER << 3) | VARINT -> own = in.readBool();
         case (Row.FOREIGN_BLOCK_FIELD_NUMBER << 3) | VARINT -> foreign = in.readBool();
+        case (Row.KIND_FIELD_NUMBER << 3) | VARINT -> kind = in.readUInt32();
+        case (Row.CHANGED_FIELD_NUMBER << 3) | VARINT -> changed.add(in.readUInt32());
+        case (Row.FORMER_FIELD_NUMBER << 3) | BYTES -> former.add(value());
         default -> skip(in, tag);
       }
     }
@@ -135,7 +146,28 @@ final class RowDecoder {
         inserted,
         resent,
         movable,
-        RowImage.KeyOwnership.of(own, foreign));
+        RowImage.KeyOwnership.of(own, foreign),
+        edit(shape, kind));
+  }
+
+  private Edit edit(TableShape shape, int kind) {
+    boolean fits = kind >= 0 && kind < KINDS.size() && changed.size() == former.size();
+    for (int i = 0; i < changed.size(); i++) {
+      fits &= changed.get(i) >>> 1 < values.size();
+    }
+    if (!fits) {
+      throw new CodecException(
+          "cannot decode a row of table %s: its kind or its changed columns do not fit it; it must be fetched again"
+              .formatted(shape.table()));
+    }
+    if (changed.isEmpty()) {
+      return Edit.of(KINDS.get(kind));
+    }
+    List<Edit.Former> all = new ArrayList<>(changed.size());
+    for (int i = 0; i < changed.size(); i++) {
+      all.add(new Edit.Former(changed.get(i) >>> 1, former.get(i), (changed.get(i) & 1) != 0));
+    }
+    return new Edit(KINDS.get(kind), all);
   }
 
   /** Most keys are one value, which needs no array. */

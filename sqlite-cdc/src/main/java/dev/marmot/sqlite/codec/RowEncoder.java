@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.Value;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.io.IOException;
@@ -41,7 +42,24 @@ final class RowEncoder {
         + size(row.inserted())
         + size(row.resent())
         + size(row.movable())
-        + size(row.ownership() != RowImage.KeyOwnership.NONE);
+        + size(row.ownership() != RowImage.KeyOwnership.NONE)
+        + size(row.edit());
+  }
+
+  private static long size(Edit edit) {
+    long size = size(edit.kind() != Edit.Kind.NONE);
+    for (int i = 0; i < edit.former().size(); i++) {
+      Edit.Former former = edit.former().get(i);
+      size +=
+          TAG_BYTES
+              + CodedOutputStream.computeUInt32SizeNoTag(changed(former))
+              + fieldSize(size(former.value()));
+    }
+    return size;
+  }
+
+  private static int changed(Edit.Former former) {
+    return 2 * former.column() + (former.counter() ? 1 : 0);
   }
 
   private static long size(List<SqliteValue> values) {
@@ -82,6 +100,16 @@ final class RowEncoder {
     write(out, Row.MOVABLE_FIELD_NUMBER, row.movable());
     write(out, Row.OWN_BLOCK_FIELD_NUMBER, row.ownership() == RowImage.KeyOwnership.OWN);
     write(out, Row.FOREIGN_BLOCK_FIELD_NUMBER, row.ownership() == RowImage.KeyOwnership.FOREIGN);
+    if (row.edit().kind() != Edit.Kind.NONE) {
+      out.writeUInt32(Row.KIND_FIELD_NUMBER, row.edit().kind().number());
+    }
+    List<Edit.Former> former = row.edit().former();
+    for (int i = 0; i < former.size(); i++) {
+      out.writeUInt32(Row.CHANGED_FIELD_NUMBER, changed(former.get(i)));
+    }
+    for (int i = 0; i < former.size(); i++) {
+      write(out, Row.FORMER_FIELD_NUMBER, List.of(former.get(i).value()));
+    }
   }
 
   private static void write(CodedOutputStream out, int number, List<SqliteValue> values)

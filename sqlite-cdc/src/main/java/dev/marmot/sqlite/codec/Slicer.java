@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.codec;
 
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
@@ -52,7 +53,12 @@ public final class Slicer {
 
   /** About how many uncompressed bytes the image takes; never less than its values. */
   public static long rawBytes(RowImage image) {
-    return ROW_OVERHEAD + bytes(image.key()) + bytes(image.values());
+    long size = ROW_OVERHEAD + bytes(image.key()) + bytes(image.values());
+    List<Edit.Former> former = image.edit().former();
+    for (int i = 0; i < former.size(); i++) {
+      size += 2 * VALUE_OVERHEAD + bytes(former.get(i).value());
+    }
+    return size;
   }
 
   private static long bytes(List<SqliteValue> values) {

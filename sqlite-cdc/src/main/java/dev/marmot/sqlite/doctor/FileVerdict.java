@@ -31,7 +31,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
           Topic.NUMBERED,
           "concurrent inserts can take the same next number; a row is lost",
           Topic.COUNTER,
-          "concurrent writes lose counts that a trigger keeps");
+          "concurrent writes lose counts that a trigger keeps, unless `marmot policy` declares them");
 
   public FileVerdict {
     options = List.copyOf(options);
@@ -71,6 +71,14 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     }
     if (!report.replicated().isEmpty()) {
       lines.addAll(writers(report, losses));
+      List<Finding> counters = about(report, Topic.COUNTER_NAME);
+      if (!counters.isEmpty()) {
+        lines.add(
+            new Line(
+                Rank.WARNING,
+                "Possible counters, to declare with `marmot policy`: " + names(counters) + ".",
+                0));
+      }
       lines.addAll(settings(options));
     }
     groups.stream()

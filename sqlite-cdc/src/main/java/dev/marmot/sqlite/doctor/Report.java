@@ -43,6 +43,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     DOCUMENTS,
     /** A trigger that counts. */
     COUNTER,
+    /** A column whose name suggests a counter. */
+    COUNTER_NAME,
     /** Another tool that needs a setting. */
     TOOL,
     /** A stored value that depends on the SQLite version. */

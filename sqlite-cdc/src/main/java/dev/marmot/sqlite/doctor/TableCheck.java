@@ -7,7 +7,6 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
-import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
@@ -53,6 +52,7 @@ final class TableCheck {
           "its rows replicate by rowid: where nodes insert the same rowid at the same time, one of the two rows goes to the conflict log",
           "write it on one node, or give each row the key of an AUTOINCREMENT table as its rowid");
     }
+    CounterCheck counters = CounterCheck.of(connection, findings);
     Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
     for (TableSchema table :
         schema.tables().values().stream()
@@ -62,7 +62,8 @@ final class TableCheck {
       DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
       unique(table, declared);
       versions(table, refusesVersions);
-      triggers(table);
+      triggers(table, counters);
+      counters.names(table);
     }
     if (schema.tables().values().stream()
         .anyMatch(
@@ -223,7 +224,7 @@ final class TableCheck {
     }
   }
 
-  private void triggers(TableSchema table) {
+  private void triggers(TableSchema table, CounterCheck counters) {
     for (UserTrigger trigger : table.userTriggers()) {
       findings.note(
           "table " + table.name(),
@@ -233,19 +234,7 @@ final class TableCheck {
                   + trigger.name()
                   + " runs where the application writes; its effects replicate as rows",
           "");
-      List<String> counters = Counters.in(trigger.sql());
-      if (!counters.isEmpty()) {
-        findings.warning(
-            Topic.COUNTER,
-            "table " + table.name(),
-            "its trigger "
-                + trigger.name()
-                + " counts in "
-                + String.join(", ", counters)
-                + ": where two nodes write at the same time, each counts without the other, and"
-                + " last-writer-wins keeps only one of the counts",
-            "count when you read, as in a view, or write this table on one node only");
-      }
+      counters.trigger(table, trigger);
       trigger
           .cautions()
           .forEach(

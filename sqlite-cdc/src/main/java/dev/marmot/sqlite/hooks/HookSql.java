@@ -41,6 +41,11 @@ public final class HookSql {
   /** The expression for the {@code mark} of a new row of the change log. */
   public static final String MARK = "random()>>32";
 
+  /** Added to the {@code mark} of a delete. Marks are compared by their low 32 bits. */
+  public static final long DELETED = 1L << 33;
+
+  static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
+
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
 
@@ -103,7 +108,7 @@ public final class HookSql {
             .formatted(LOG, columns, MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
     String number = String.valueOf(table.id());
     trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
-    trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(number, "OLD.")));
+    trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(DELETE_MARK, number, "OLD.")));
   }
 
   /**
@@ -172,8 +177,12 @@ public final class HookSql {
 
   /** An inserted row is logged under the negative of the table's number. */
   private String logKey(String number, String row) {
+    return logKey(MARK, number, row);
+  }
+
+  private String logKey(String mark, String number, String row) {
     return "INSERT INTO %s(mark,tbl%s) VALUES(%s,%s%s)"
-        .formatted(LOG, columns, MARK, number, key(row));
+        .formatted(LOG, columns, mark, number, key(row));
   }
 
   private String key(String row) {

@@ -49,7 +49,7 @@ public final class OlderTexts {
       query.forEach(
           row -> {
             String old = row.text(1);
-            String text = row.number(2) == 1 ? typed(old) : marking(old);
+            String text = row.number(2) == 1 ? typed(old) : marking(row.text(0), old);
             if (NOTING.matcher(row.text(0)).matches()) {
               probes
                   .computeIfAbsent(Sql.fold(row.text(3)), table -> new ArrayDeque<>())
@@ -73,8 +73,11 @@ public final class OlderTexts {
         .replaceAll("$1 BLOB");
   }
 
-  private static String marking(String trigger) {
-    return UNMARKED.matcher(trigger).replaceAll("$1mark,$2" + HookSql.MARK + ",");
+  private static String marking(String name, String trigger) {
+    String marked = UNMARKED.matcher(trigger).replaceAll("$1mark,$2" + HookSql.MARK + ",");
+    return name.endsWith("_d")
+        ? marked.replace("VALUES(" + HookSql.MARK, "VALUES(" + HookSql.DELETE_MARK)
+        : marked;
   }
 
   /**

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -199,6 +200,19 @@ final class PendingRows {
 
   private static boolean hasNumber(TableSchema table) {
     return table.keyKind() == KeyKind.ROWID || table.keyKind() == KeyKind.ROWID_ALIAS;
+  }
+
+  /** A tombstone under the key. */
+  RowImage keyOf(PendingKey pending) throws SQLException {
+    TableSchema table = Objects.requireNonNull(side.tables().named(pending.key().table())).schema();
+    long seq = side.pending().newestSeq(table.id(), pending.key().canonical()).orElseThrow();
+    return new RowImage(
+        table.shape(),
+        side.changeLog().keyAt(seq, RowReader.keyArity(table)),
+        List.of(),
+        true,
+        false,
+        pending.keyHash());
   }
 
   /** Remembers what the snapshot has under the key. */

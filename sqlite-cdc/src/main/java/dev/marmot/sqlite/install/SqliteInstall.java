@@ -1,12 +1,14 @@
 package dev.marmot.sqlite.install;
 
 import dev.marmot.proto.v1.IndexState;
+import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.apply.SqliteTransaction;
@@ -17,6 +19,7 @@ import dev.marmot.sqlite.bookkeeping.WriterHistory;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.kept.MovedRows;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -170,6 +173,7 @@ public final class SqliteInstall implements InstallTransaction {
         () -> {
           differences.take("__marmot_held", "tbl,k,origin,reason,time,image");
           side.kept().held().look();
+          side.merging().wroteUnknownRows();
           List<Held> newest = side.kept().held().before(Long.MAX_VALUE, 1);
           pending.forgetOthers();
           List<TableDifference> tables = new ArrayList<>(differences.tables());
@@ -177,6 +181,7 @@ public final class SqliteInstall implements InstallTransaction {
           for (TableDifference table : tables) {
             replace(table, park);
           }
+          transaction.forgetReadRows();
           pending.fillVacated();
           side.keys().blocks().install(differences.reading());
           documents.noteWritten();
@@ -269,6 +274,18 @@ public final class SqliteInstall implements InstallTransaction {
   }
 
   @Override
+  public Optional<ApplyTransaction> rows() {
+    return Optional.of(transaction);
+  }
+
+  @Override
+  public RowImage local(PendingKey key) {
+    List<RowImage> found = new ArrayList<>(1);
+    transaction.run("read a pending row", () -> found.add(pending.keyOf(key)));
+    return transaction.row(found.get(0)).stored().orElse(found.get(0));
+  }
+
+  @Override
   public void position(long term, long index) {
     transaction.position(term, index);
   }
@@ -280,6 +297,14 @@ public final class SqliteInstall implements InstallTransaction {
           "fill search index " + index.getName(),
           () -> new IndexFollower(side.connection(), side.schema().orElseThrow()).follow(index));
     }
+    transaction.run(
+        "take the merge policy",
+        () -> {
+          Optional<MergePolicy> policy = MergePolicy.load(differences.reading());
+          if (policy.isPresent() || MergePolicy.load(side.connection()).isPresent()) {
+            side.merging().changePolicy(policy.orElse(MergePolicy.OVERWRITE));
+          }
+        });
     transaction.run("commit the installation", differences::forgetMustInstall);
     transaction.commit();
   }

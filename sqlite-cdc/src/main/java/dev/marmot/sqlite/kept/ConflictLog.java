@@ -4,6 +4,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
@@ -31,6 +32,7 @@ public final class ConflictLog implements AutoCloseable {
   private final InstantSource clock;
   private final IntSupplier most;
   private final Query add;
+  private final Query replace;
   private final Query trim;
   private final Query count;
   private final WriterRetention writers;
@@ -52,6 +54,10 @@ public final class ConflictLog implements AutoCloseable {
                 + ",tbl,time,winning_origin,image) SELECT ?1,?2,?3,?4,?5,?6,?7,?8 WHERE NOT EXISTS("
                 + ConflictKeys.SAME
                 + ")");
+    replace =
+        new Query(
+            connection,
+            "UPDATE main.__marmot_conflict SET image=?5 WHERE id IN (" + ConflictKeys.SAME + ")");
     trim =
         new Query(
             connection,
@@ -155,6 +161,34 @@ public final class ConflictLog implements AutoCloseable {
         .update();
   }
 
+  /** The same, but an entry that is there gets the newer image. */
+  public void replace(RowKey key, Conflict conflict) throws SQLException {
+    replace
+        .bind(1, conflict.position())
+        .bind(2, ConflictKeys.of(conflict.losing()))
+        .bind(3, conflict.reason().name());
+    if (replace.bind(4, conflict.losingOrigin()).bind(5, Images.bytes(conflict.images())).update()
+        == 0) {
+      add(key, conflict);
+    }
+  }
+
+  /** The entries after a position that say that a row was displaced, oldest first. */
+  public static List<Conflict> displacements(Connection connection, RowImage row, long after)
+      throws SQLException {
+    List<Conflict> found = new ArrayList<>();
+    try (Query query =
+        new Query(
+            connection,
+            ENTRY + " WHERE position>?1 AND k=?2 AND reason='DISPLACED' ORDER BY position")) {
+      query
+          .bind(1, after)
+          .bind(2, ConflictKeys.of(row))
+          .forEach(it -> found.add(entry(it).conflict()));
+    }
+    return found;
+  }
+
   /** See {@link WriterRetention#keepFrom}. Thread-safe. */
   public void keepWritersFrom(long position) {
     writers.keepFrom(position);
@@ -184,7 +218,7 @@ public final class ConflictLog implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     writers.close();
-    for (Query query : List.of(add, trim, count)) {
+    for (Query query : List.of(add, replace, trim, count)) {
       query.close();
     }
   }

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.kept;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
@@ -27,7 +28,7 @@ public final class HiddenRows implements AutoCloseable {
   private boolean any;
 
   HiddenRows(Connection connection) throws SQLException {
-    one = new Query(connection, "SELECT image FROM main.__marmot_hidden WHERE tbl=?1 AND k=?2");
+    one = select(connection);
     all = new Query(connection, "SELECT image FROM main.__marmot_hidden ORDER BY tbl,k");
     ofTable = new Query(connection, "SELECT k,image FROM main.__marmot_hidden WHERE tbl=?1");
     add = new Query(connection, "INSERT OR REPLACE INTO main.__marmot_hidden VALUES(?1,?2,?3)");
@@ -45,6 +46,26 @@ public final class HiddenRows implements AutoCloseable {
 
   public Optional<RowImage> get(RowKey key) throws SQLException {
     return any ? images(Images.bind(one, key)).stream().findFirst() : Optional.empty();
+  }
+
+  /** The image, then the values on which the local row is based, if these are known. */
+  public List<RowImage> withSeen(RowKey key) throws SQLException {
+    return any ? withSeen(one, key) : List.of();
+  }
+
+  static List<RowImage> withSeen(Query one, RowKey key) throws SQLException {
+    List<RowImage> images = new ArrayList<>(2);
+    Images.bind(one, key).forEach(row -> images.addAll(ChangeSetCodec.decode(row.bytes(0))));
+    return images;
+  }
+
+  /** Adds those values to the image that is kept under a key; both have the same columns. */
+  public void addSeen(RowKey key, RowImage image, RowImage seen) throws SQLException {
+    Images.bind(add, key).bind(3, Images.bytes(List.of(image, seen))).update();
+  }
+
+  static Query select(Connection connection) throws SQLException {
+    return new Query(connection, "SELECT image FROM main.__marmot_hidden WHERE tbl=?1 AND k=?2");
   }
 
   public List<RowImage> all() throws SQLException {

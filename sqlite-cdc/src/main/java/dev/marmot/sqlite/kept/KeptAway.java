@@ -1,9 +1,11 @@
 package dev.marmot.sqlite.kept;
 
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.db.Query;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /**
  * Tells the capture from which keys a foreign image was kept away, whatever the reason: the local
@@ -12,8 +14,10 @@ import java.sql.SQLException;
 public final class KeptAway implements AutoCloseable {
   private final Query any;
   private final Query one;
+  private final Query hidden;
 
   public KeptAway(Connection connection) throws SQLException {
+    hidden = HiddenRows.select(connection);
     any =
         new Query(
             connection,
@@ -42,8 +46,14 @@ public final class KeptAway implements AutoCloseable {
     return Images.bind(one, key).bind(3, HeldRows.key(keyHash)).number(0) != 0;
   }
 
+  /** See {@link HiddenRows#withSeen}. */
+  public List<RowImage> shadowed(RowKey key) throws SQLException {
+    return HiddenRows.withSeen(hidden, key);
+  }
+
   @Override
   public void close() throws SQLException {
+    hidden.close();
     any.close();
     one.close();
   }

@@ -17,20 +17,31 @@ public final class Counters {
   private Counters() {}
 
   /**
-   * Names of such columns, as the trigger writes them.
+   * Such columns, as the trigger writes their names.
    *
    * @param trigger its CREATE TRIGGER text
    */
-  public static List<String> in(String trigger) {
+  public static List<Counted> in(String trigger) {
     List<Token> tokens = SqlTokens.of(trigger);
-    List<String> found = new ArrayList<>();
-    for (int i = 1; i < tokens.size(); i++) {
-      if (tokens.get(i - 1).is("SET")) {
-        assignments(tokens, i, found);
+    List<Counted> found = new ArrayList<>();
+    String table = "";
+    for (int i = 2; i < tokens.size(); i++) {
+      if (tokens.get(i - 1).is("INTO")) {
+        table = tokens.get(i).value(); // an upsert names its table here
+      } else if (tokens.get(i - 1).is("SET")) {
+        table = tokens.get(i - 2).is("UPDATE") ? table : tokens.get(i - 2).value();
+        List<String> columns = new ArrayList<>();
+        assignments(tokens, i, columns);
+        for (String column : columns) {
+          found.add(new Counted(table, column));
+        }
       }
     }
-    return found;
+    return found.stream().distinct().toList();
   }
+
+  /** A column in which a trigger counts. */
+  public record Counted(String table, String column) {}
 
   private static void assignments(List<Token> tokens, int first, List<String> found) {
     int at = first;

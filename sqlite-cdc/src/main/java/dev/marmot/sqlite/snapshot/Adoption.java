@@ -12,6 +12,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.keys.KeyPolicy;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.store.StoreFacts;
@@ -106,8 +107,8 @@ public final class Adoption {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
     statement.execute(
-        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s')"
-            .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY));
+        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s')"
+            .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY, MergePolicy.KEY));
   }
 
   /**

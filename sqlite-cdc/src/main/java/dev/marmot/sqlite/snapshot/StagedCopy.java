@@ -7,6 +7,7 @@ import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.keys.KeyPolicy;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,8 +97,8 @@ final class StagedCopy implements StagedReplica {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN");
       statement.execute(
-          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s')"
-              .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY));
+          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s')"
+              .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY, MergePolicy.KEY));
       statement.execute(
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));

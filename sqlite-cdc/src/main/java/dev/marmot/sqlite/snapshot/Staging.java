@@ -27,6 +27,7 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.table.RowReader;
@@ -40,6 +41,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongConsumer;
@@ -98,13 +100,15 @@ public final class Staging {
    * @param withLargeRows whether rows that are too large to be sent stay in it, still pending
    * @param sendsDocuments whether the live file sends its changed documents
    */
-  public StagedReplica stage(LongSupplier seqFloor, boolean withLargeRows, boolean sendsDocuments)
+  public StagedReplica stage(
+      LongSupplier seqFloor, BeforeImages images, boolean withLargeRows, boolean sendsDocuments)
       throws SQLException, IOException {
     Files.createDirectories(directory);
     Path file = directory.resolve(prefix + UUID.randomUUID() + SUFFIX);
     boolean done = false;
     try {
-      Connection copy = copy(file, seqFloor);
+      Copy made = copy(file, seqFloor, images);
+      Connection copy = made.connection();
       try {
         DatabaseSchema schema = options.schemaReader().read(copy);
         if (sendsDocuments) {
@@ -112,7 +116,7 @@ public final class Staging {
         } else {
           StagedDocuments.inherit(copy, schema);
         }
-        StagedReplica staged = prepared(copy, file, withLargeRows);
+        StagedReplica staged = prepared(copy, file, withLargeRows, made.ordered());
         done = true;
         return staged;
       } finally {
@@ -164,14 +168,23 @@ public final class Staging {
     }
   }
 
+  /**
+   * @param ordered the before-images of its pending keys, by key hash
+   */
+  private record Copy(Connection connection, Map<Long, RowImage> ordered) {}
+
   /** Rows of a table without hooks are in no change log: then the hooks are completed first. */
-  private Connection copy(Path file, LongSupplier seqFloor) throws SQLException, IOException {
+  private Copy copy(Path file, LongSupplier seqFloor, BeforeImages images)
+      throws SQLException, IOException {
     SchemaReader reader = options.schemaReader();
     Hooks hooks = new Hooks(reader, () -> {}, options.gaps());
     try (Connection source = live.connect()) {
       while (true) {
         complete(source, hooks, reader, seqFloor);
-        long cookie = copyOrdered(source, file);
+        Map<Long, RowImage> ordered = images.orderedRows(source, () -> beginOrdered(source));
+        long cookie = Header.read(source).cookie();
+        PageCopy.copy(source, file);
+        Statements.execute(source, "COMMIT");
         Connection copy = open(file);
         boolean usable = false;
         try {
@@ -180,7 +193,7 @@ public final class Staging {
           Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
           usable = hooks.current(copy, reader.read(copy));
           if (usable) {
-            return copy;
+            return new Copy(copy, ordered);
           }
         } finally {
           if (!usable) {
@@ -192,8 +205,10 @@ public final class Staging {
     }
   }
 
-  /** Copies a file whose schema is that of the order log; returns SQLite's version of it. */
-  private long copyOrdered(Connection source, Path file) throws SQLException {
+  /**
+   * Begins to read a file whose schema is that of the order log; returns SQLite's version of it.
+   */
+  private long beginOrdered(Connection source) throws SQLException {
     Statements.execute(source, "BEGIN");
     Header header = Header.read(source);
     Optional<KnownFile> known =
@@ -202,8 +217,6 @@ public final class Staging {
       throw new SqliteReplicationException(
           "cannot copy the file: a schema change is not yet replicated; try again", null);
     }
-    PageCopy.copy(source, file);
-    Statements.execute(source, "COMMIT");
     return header.cookie();
   }
 
@@ -230,7 +243,8 @@ public final class Staging {
     return connection;
   }
 
-  private StagedReplica prepared(Connection copy, Path file, boolean withLargeRows)
+  private StagedReplica prepared(
+      Connection copy, Path file, boolean withLargeRows, Map<Long, RowImage> ordered)
       throws SQLException {
     ReplicaState state = Bookkeeping.load(copy);
     Hooks hooks = new Hooks(options.schemaReader(), () -> {}, options.gaps());
@@ -241,7 +255,7 @@ public final class Staging {
       side.begin(state, true);
       statement.execute("DELETE FROM main.__marmot_held_back");
       LongStream.Builder resent = LongStream.builder();
-      long[] leftOut = removePending(side, withLargeRows, resent);
+      long[] leftOut = removePending(side, withLargeRows, resent, ordered);
       storeParked(side);
       storeHidden(side);
       statement.execute("DELETE FROM main.__marmot_parked");
@@ -251,7 +265,7 @@ public final class Staging {
           "DELETE FROM main.__marmot_change_log"
               + " WHERE seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
       side.logWasCut();
-      side.commit(() -> {});
+      side.commit(state, () -> {});
       return new StagedCopy(
           file,
           copy,
@@ -265,7 +279,8 @@ public final class Staging {
    * Removes the rows of pending keys. Of one that is too large no record will ever come, but what
    * is under it may be known: then nothing is missing.
    */
-  private long[] removePending(WriteSide side, boolean butLargeRows, LongConsumer resent)
+  private long[] removePending(
+      WriteSide side, boolean butLargeRows, LongConsumer resent, Map<Long, RowImage> ordered)
       throws SQLException {
     LongStream.Builder hashes = LongStream.builder();
     side.pending()
@@ -285,6 +300,9 @@ public final class Staging {
                 }
                 side.triggers().suspend(table.schema());
                 table.delete(key);
+                if (!known) {
+                  keepOrdered(side, rowKey, table.keys().keyHash(canonical), ordered);
+                }
                 if (tooLarge == 0 || !known) {
                   hashes.add(table.keys().keyHash(canonical));
                 }
@@ -294,6 +312,23 @@ public final class Staging {
               }
             });
     return hashes.build().toArray();
+  }
+
+  /**
+   * Patches need the row that was under a pending key; without it the copy waits for a whole row.
+   */
+  private static void keepOrdered(
+      WriteSide side, RowKey key, long keyHash, Map<Long, RowImage> ordered) throws SQLException {
+    if (side.kept().parked().get(key).isPresent()
+        || side.kept().held().get(key.table(), keyHash).isPresent()) {
+      return;
+    }
+    RowImage row = ordered.get(keyHash);
+    if (row != null && !side.kept().skipped().contains(key)) {
+      side.kept().hidden().add(key, row);
+    } else {
+      side.merging().leftOut().add(keyHash);
+    }
   }
 
   /** The row stays in the copy; what the order log has under its key does not matter there. */

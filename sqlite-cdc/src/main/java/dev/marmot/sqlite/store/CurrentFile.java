@@ -1,16 +1,22 @@
 package dev.marmot.sqlite.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.capture.FirstTables;
+import dev.marmot.sqlite.install.Restoration;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -84,6 +90,16 @@ final class CurrentFile implements AutoCloseable {
   void sendDocumentsIf(BooleanSupplier allowed) {
     whenMoving(sides -> sides.capture().sendDocumentsIf(allowed));
     sides().capture().sendDocumentsIf(allowed);
+  }
+
+  void sendEditsIf(BooleanSupplier allowed) {
+    Consumer<StoreSides> begin =
+        sides -> {
+          sides.beforeImages().begin(allowed);
+          sides.schema().ifPresent(both -> both.capture().movePin());
+        };
+    whenMoving(begin);
+    begin.accept(sides());
   }
 
   /** Keeps a value in the file. */
@@ -171,5 +187,25 @@ final class CurrentFile implements AutoCloseable {
         first.sides().close();
       }
     }
+  }
+
+  InstallTransaction install(SqliteSnapshot from, Consumer<List<Conflict>> removing) {
+    if (!Placeholder.isBlank(from)) {
+      move();
+    }
+    return unmoved(
+        () ->
+            sides()
+                .watch()
+                .use(
+                    "install the snapshot",
+                    () -> sides().install(from, get().staging(), options, this::begin, removing)));
+  }
+
+  Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
+    move();
+    sides().awaitSchema();
+    Restoration rows = new Restoration(sides().write(), options.excluded(), sides()::committed);
+    return sides().watch().use("restore", () -> rows.run(copy, sides().memory().state(), dry));
   }
 }

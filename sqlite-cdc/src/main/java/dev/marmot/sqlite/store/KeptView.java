@@ -165,7 +165,7 @@ public final class KeptView {
                               in,
                               "write the row",
                               () -> {
-                                LosingRows.putBack(in, schema, row);
+                                LosingRows.putBack(in, schema, found.get());
                                 return true;
                               }));
         });

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.CastQuery;
@@ -62,8 +63,12 @@ final class LosingRows {
   }
 
   /** Writes the row, or deletes it when that is what lost; the application's triggers fire. */
-  static void putBack(Connection connection, DatabaseSchema schema, RowImage losing)
+  static void putBack(Connection connection, DatabaseSchema schema, Conflict conflict)
       throws SQLException {
+    RowImage losing = conflict.losing();
+    // The other columns of a merged row have not lost, and may have newer values.
+    List<String> lost =
+        conflict.reason() == Conflict.Reason.OVERWRITTEN ? conflict.lostColumns() : List.of();
     TableSchema table =
         table(schema, losing)
             .filter(found -> losing.tombstone() || found.columns().equals(losing.shape().columns()))
@@ -83,12 +88,13 @@ final class LosingRows {
                     ? "DELETE FROM main.%s WHERE %s"
                         .formatted(
                             Sql.quote(table.name()), RowReader.keyCondition(table, parameters))
-                    : upsert(table, parameters))) {
+                    : upsert(table, lost, parameters))) {
       var unused = write.bind(values).update();
     }
   }
 
-  private static String upsert(TableSchema table, CastQuery.Parameters parameters) {
+  private static String upsert(
+      TableSchema table, List<String> lost, CastQuery.Parameters parameters) {
     List<String> names = new ArrayList<>(RowReader.keyNames(table));
     String key = quoted(names);
     names.addAll(table.columns());
@@ -105,6 +111,7 @@ final class LosingRows {
         key,
         names.stream()
             .skip(table.columns().isEmpty() ? 0 : RowReader.keyArity(table))
+            .filter(name -> lost.isEmpty() || lost.contains(name))
             .map(name -> Sql.quote(name) + "=excluded." + Sql.quote(name))
             .collect(Collectors.joining(",")));
   }

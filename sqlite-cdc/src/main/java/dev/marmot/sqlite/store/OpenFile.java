@@ -38,7 +38,12 @@ record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
         .watch()
         .use(
             "copy the file",
-            () -> staging.stage(seqFloor, withLargeRows, sides.capture().sendsDocuments()));
+            () ->
+                staging.stage(
+                    seqFloor,
+                    sides.beforeImages(),
+                    withLargeRows,
+                    sides.capture().sendsDocuments()));
   }
 
   Reading openRead(TablePatterns excluded) {

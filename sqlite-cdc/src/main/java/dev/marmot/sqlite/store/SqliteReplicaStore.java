@@ -27,7 +27,6 @@ import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
-import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.Declarations;
@@ -149,19 +148,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing) {
-    SqliteSnapshot from = SqliteSnapshot.of(snapshot);
-    if (!Placeholder.isBlank(from)) {
-      file.move();
-    }
-    return file.unmoved(
-        () ->
-            sides()
-                .watch()
-                .use(
-                    "install the snapshot",
-                    () ->
-                        sides()
-                            .install(from, file.get().staging(), options, file::begin, removing)));
+    return file.install(SqliteSnapshot.of(snapshot), removing);
   }
 
   @Override
@@ -193,10 +180,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * @return how many rows of each table differ
    */
   public Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
-    file.move();
-    sides().awaitSchema();
-    Restoration rows = new Restoration(sides().write(), options.excluded(), sides()::committed);
-    return sides().watch().use("restore", () -> rows.run(copy, state(), dry));
+    return file.restore(copy, dry);
   }
 
   @Override
@@ -218,6 +202,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public void sendDocumentsIf(BooleanSupplier allowed) {
     file.sendDocumentsIf(allowed);
+  }
+
+  @Override
+  public void sendEditsIf(BooleanSupplier allowed) {
+    file.sendEditsIf(allowed);
   }
 
   @Override
@@ -302,6 +291,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** Content hash of each replicated table, all at one moment, to compare files. */
   public Map<String, String> digests() {
     return sides().status().digests();
+  }
+
+  /** The merge policy, and what merging costs. */
+  public PolicyView policy() {
+    return new PolicyView(file);
   }
 
   /** Conflict log, held rows, rows that are not sent. */

@@ -31,6 +31,7 @@ import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.SqliteInstall;
 import dev.marmot.sqlite.kept.ConflictKeys;
+import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.FittingSnapshot;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -60,7 +61,8 @@ record StoreSides(
     BookkeepingMemory memory,
     FileWatch watch,
     Optional<SchemaReplication> schema,
-    WalTrim walTrim)
+    WalTrim walTrim,
+    BeforeImages beforeImages)
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StoreSides.class);
 
@@ -87,6 +89,7 @@ record StoreSides(
               options.gaps(),
               new KeyBlocks(options.keysOf(), memory::state));
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
+      BeforeImages images = writing.merging().rememberRows();
       FileWatch watch = FileWatch.open(file.path(), memory);
       opened.add(watch);
       Path walFile = OpenFile.wal(file.path().toRealPath());
@@ -95,7 +98,7 @@ record StoreSides(
       if (options.schema().isPresent()) {
         MigrationWatch pinned = MigrationWatch.open(file, hooks, memory, watch::isSound, options);
         opened.add(0, pinned);
-        pinned.protect(wal);
+        pinned.protect(wal, images);
         pinned.begin();
         memory.refillSchemaWith(new EmptiedSchema(pinned::known));
         SchemaApplier applier = new SchemaApplier(write, hooks, options, pinned);
@@ -103,13 +106,14 @@ record StoreSides(
         schema = Optional.of(new SchemaReplication(pinned, applier));
       }
 
-      CaptureSide capture = CaptureSide.open(connect(file, opened), hooks, memory, wal, options);
+      CaptureSide capture =
+          CaptureSide.open(connect(file, opened), hooks, memory, wal, images, options);
       StatusSide status = new StatusSide(connect(file, opened), options.schemaReader(), watch);
       Optional<MigrationWatch> pinned = schema.map(SchemaReplication::capture);
       WalTrim walTrim =
           new WalTrim(write, walFile, () -> pinned.ifPresent(MigrationWatch::movePin));
       StoreSides sides =
-          new StoreSides(hooks, writing, capture, status, memory, watch, schema, walTrim);
+          new StoreSides(hooks, writing, capture, status, memory, watch, schema, walTrim, images);
       opened.clear();
       return sides;
     } finally {

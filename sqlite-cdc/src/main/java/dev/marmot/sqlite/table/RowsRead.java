@@ -35,11 +35,15 @@ public final class RowsRead {
   public void put(RowKey key, @Nullable StoredRow row) {
     bytes += row == null ? 0 : bytes(row);
     if (rows.size() >= MAX_ROWS || bytes > MAX_BYTES) {
-      rows.clear();
-      bytes = 0;
+      clear();
       return;
     }
     rows.put(key, Optional.ofNullable(row));
+  }
+
+  public void clear() {
+    rows.clear();
+    bytes = 0;
   }
 
   /** The row under the key is going to change. */

@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.TableRows;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -83,6 +84,22 @@ final class ChangeSetCodecTest {
       }
     }
     assertThat(read).isBetween(2_000, 18_000);
+  }
+
+  @Test
+  void encode_keepsWhatWasDoneToEachRow() {
+    SqliteValue one = new SqliteValue.Int(1);
+    RowImage row = new RowImage(NOTES, List.of(one), List.of(one, one), false, false, 7);
+    List<Edit.Former> former =
+        List.of(
+            new Edit.Former(0, SqliteValue.Null.NULL, false),
+            new Edit.Former(1, new SqliteValue.Int(-5), true));
+    List<RowImage> rows = new ArrayList<>(List.of(row.keyOnly().edited(Edit.DELETE, true)));
+    for (Edit.Kind kind : Edit.Kind.values()) {
+      rows.add(row.edited(Edit.of(kind).isPatch() ? new Edit(kind, former) : Edit.of(kind), false));
+    }
+
+    assertThat(ChangeSetCodec.decode(ChangeSetCodec.encode(rows))).isEqualTo(rows);
   }
 
   @Test

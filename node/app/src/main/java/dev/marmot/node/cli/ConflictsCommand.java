@@ -3,6 +3,7 @@ package dev.marmot.node.cli;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.ColumnValue;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
@@ -159,12 +160,19 @@ final class ConflictsCommand extends PaneCommand {
           RowText.node(entry.getLosingOrigin()),
           RowText.node(entry.getWinningOrigin()),
           entry.getPosition(),
-          entry.getTombstone() ? "(a delete)" : RowText.of(entry.getLosingList()));
+          entry.getTombstone() ? "(a delete)" : RowText.of(lost(entry)));
     }
     StringBuilder text = new StringBuilder();
     table.appendTo(text);
     out().print(fit(text));
     out().flush();
+  }
+
+  private static List<ColumnValue> lost(ConflictEntry entry) {
+    List<String> columns = entry.getLostColumnsList();
+    return entry.getLosingList().stream()
+        .filter(value -> columns.isEmpty() || columns.contains(value.getColumn()))
+        .toList();
   }
 
   /** {@code marmot conflicts restore}. */

@@ -72,6 +72,14 @@ final class HelpExamples {
       marmot conflicts --json --limit 0 > conflicts.jsonl
       # Write the lost version with id 7 back.
       marmot conflicts restore 7
+      # Show the rules.
+      marmot policy
+      # Let all tables merge.
+      marmot policy add merge '*'
+      # Add up concurrent increments.
+      marmot policy add counter posts.views 'stock.*'
+      # Treat a counter as an ordinary column again.
+      marmot policy remove counter posts.views
       # See why rows of one table were rejected.
       marmot held --table orders
       # Retry after you have fixed the cause.

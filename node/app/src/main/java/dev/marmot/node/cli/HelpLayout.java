@@ -21,7 +21,8 @@ final class HelpLayout {
           TaskGroup.of("Set up and run", "demo doctor config run cleanup"),
           TaskGroup.of("Monitor", "status top events log-level work support-bundle"),
           TaskGroup.of("Wait for replication", "barrier position wait"),
-          TaskGroup.of("Check and repair data", "verify conflicts held retry removals schema"),
+          TaskGroup.of(
+              "Check and repair data", "verify conflicts policy held retry removals schema"),
           TaskGroup.of(
               "Manage the cluster",
               "primary writers shards move drain rebalance join remove voting"),

@@ -150,6 +150,7 @@ public final class Main implements Runnable {
     all.put("events", () -> new EventsCommand(environment));
     all.put("conflicts", () -> ConflictsCommand.line(environment));
     all.put("held", () -> new HeldCommand(environment));
+    all.put("policy", () -> PolicyCommand.line(environment));
     all.put("retry", () -> new RetryCommand(environment));
     all.put("removals", () -> RemovalsCommand.line(environment));
     all.put("schema", () -> SchemaCommand.line(environment));

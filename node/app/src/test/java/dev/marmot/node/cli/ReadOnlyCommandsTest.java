@@ -63,6 +63,7 @@ class ReadOnlyCommandsTest {
           "events",
           "conflicts",
           "conflicts --archived",
+          "policy",
           "held",
           "removals",
           "schema",
@@ -86,6 +87,7 @@ class ReadOnlyCommandsTest {
           ("run,retry,removals accept,removals retry,schema apply,move,drain,rebalance,join,remove,"
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
+                  + "policy add,policy remove,"
                   + "primary move,primary keep-unsent,writers,conflicts restore,voting,demo,bench,warm-up")
               .split(",", -1));
 

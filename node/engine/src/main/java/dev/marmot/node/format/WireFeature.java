@@ -22,7 +22,12 @@ public enum WireFeature {
   /** Rows from key blocks, whose references an older node would not follow when they move. */
   KEY_BLOCKS(3),
   /** {@code Record.joined}: an older node would decode all parts at once, and run out of memory. */
-  WHOLE_TRANSACTIONS(3);
+  WHOLE_TRANSACTIONS(3),
+
+  /**
+   * {@code Row.kind} and {@code Fence.policy}: an older node would store a patch as a whole row.
+   */
+  MERGING(3);
 
   private final int format;
 

@@ -46,6 +46,11 @@ final class Timed {
       }
 
       @Override
+      public void sendEditsIf(BooleanSupplier allowed) {
+        source.sendEditsIf(allowed);
+      }
+
+      @Override
       public long newestSeq() {
         return source.newestSeq();
       }

@@ -19,6 +19,7 @@ final class Permissions {
           "History",
           "Shards",
           "Primary",
+          "Policy",
           "SchemaChanges",
           "Work",
           "/metrics",

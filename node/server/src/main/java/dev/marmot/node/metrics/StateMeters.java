@@ -87,6 +87,14 @@ final class StateMeters {
     counter("marmot.applied.rows", "Rows applied", StatusReply::getAppliedRows);
     counter("marmot.applied.change.sets", "Change sets applied", StatusReply::getAppliedChangeSets);
     counter("marmot.splits", "Change sets split because of their size", s -> s.getSplits());
+    counter(
+        "marmot.merge.fallbacks",
+        "Updates sent as whole rows for want of a before-image",
+        StatusReply::getMergeFallbacks);
+    gauge(
+        "marmot.before.images.size.bytes",
+        "Heap used by the before-images of pending rows",
+        StatusReply::getBeforeImageBytes);
   }
 
   private void primary() {

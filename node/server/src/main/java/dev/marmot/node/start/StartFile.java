@@ -9,6 +9,7 @@ import dev.marmot.node.identity.ResetNote;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.keys.KeyPolicy;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.Placeholder;
@@ -71,6 +72,9 @@ final class StartFile implements AutoCloseable {
     VersionPolicy.choose(holder, config.replication().versionDependent());
     if ((!known && !newcomer && !adopts) || (known && switchesKeys())) {
       KeyPolicy.setForAll(holder);
+    }
+    if (!known && !newcomer && !adopts) {
+      MergePolicy.MERGE.saveAsFirst(holder);
     }
     SqliteReplicaStore store =
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);

@@ -21,6 +21,7 @@ import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.TriggerMarker;
 import dev.marmot.sqlite.keys.KeyReservation;
+import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.security.SecureRandom;
 import java.sql.Connection;
@@ -374,8 +375,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
   }
 
-  /** Has the log read before the read snapshot lets it restart. */
-  public void protect(WalRowids wal) {
+  /** Has the log, and the before-images of its rows, read before the read snapshot moves on. */
+  public void protect(WalRowids wal, BeforeImages images) {
+    pin.supply(images);
     pin.protect(wal);
   }
 

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.document.WalRowids;
+import dev.marmot.sqlite.patch.BeforeImages;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * one still has the older, so no migration can slip through between letting go and taking hold.
  *
  * <p>A reader keeps the write-ahead log from starting anew. So when that is large, the pin is let
- * go for a checkpoint; a migration in that instant finds none.
+ * go for a checkpoint; a migration in that instant finds none. Where before-images matter, the
+ * write lock is held meanwhile.
  */
 public final class Pin implements AutoCloseable {
   /** Size of the write-ahead log from which on the pin is let go now and then. */
@@ -39,7 +41,12 @@ public final class Pin implements AutoCloseable {
 
   private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(300);
 
+  /** A log of so many times that size restarts without the write lock. */
+  private static final int MOST_POSTPONED = 8;
+
   private final long frameBytes;
+  private final LogRestart restart;
+  private @Nullable BeforeImages beforeImages;
   private final LitestreamRestart litestream = new LitestreamRestart();
   private PinnedReader held;
   private PinnedReader spare;
@@ -50,7 +57,8 @@ public final class Pin implements AutoCloseable {
   /** Frames that the log had then. */
   private long waitedInVain;
 
-  private Pin(long frameBytes, PinnedReader held, PinnedReader spare) {
+  private Pin(long frameBytes, PinnedReader held, PinnedReader spare, LogRestart restart) {
+    this.restart = restart;
     this.frameBytes = frameBytes;
     this.held = held;
     this.spare = spare;
@@ -62,7 +70,7 @@ public final class Pin implements AutoCloseable {
     boolean done = false;
     try {
       long pageBytes = Statements.number(held.connection(), "PRAGMA main.page_size");
-      Pin pin = new Pin(pageBytes, held, PinnedReader.open(file));
+      Pin pin = new Pin(pageBytes, held, PinnedReader.open(file), new LogRestart(file));
       done = true;
       return pin;
     } finally {
@@ -88,10 +96,38 @@ public final class Pin implements AutoCloseable {
       return now;
     }
     checkpoint(); // most is copied while the state is still held
+    if (beforeImages != null && beforeImages.needsHandover()) {
+      boolean stuck = frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES;
+      Optional<Header> after =
+          stuck ? Optional.of(now) : restart.locked(() -> handOver(known, frames));
+      if (after.isPresent() || frameBytes * frames < MOST_POSTPONED * MOST_WAL_BYTES) {
+        return after.orElse(now);
+      }
+    }
     letGo();
     checkpoint();
     awaitRestart(frames);
     return move(known);
+  }
+
+  /**
+   * With the write lock. A reader that begins when all is copied lets the next commit restart the
+   * log.
+   */
+  private Header handOver(Header known, long frames) throws SQLException {
+    Header now = move(known);
+    if (now.equals(known)) {
+      letGo();
+      checkpoint();
+      waitedInVain = spare.isLogCopied() ? 0 : frames; // another reader is in the way
+      now = move(known);
+    }
+    return now;
+  }
+
+  /** From now on the snapshot supplies these. */
+  synchronized void supply(BeforeImages images) {
+    beforeImages = images;
   }
 
   /** False when another connection is making one. */
@@ -159,12 +195,21 @@ public final class Pin implements AutoCloseable {
 
   private Header move(Header known) throws SQLException {
     boolean release = litestream.isAwaited(spare);
+    return beforeImages == null
+        ? move(known, release)
+        : beforeImages.locked(() -> move(known, release));
+  }
+
+  private Header move(Header known, boolean release) throws SQLException {
     Header now = spare.begin();
     boolean moved = false;
     try {
       if (now.equals(known) && release) {
         letGo();
       } else if (now.equals(known)) {
+        if (beforeImages != null) {
+          beforeImages.pinMoves(spare.rows(), now.cookie());
+        }
         holding.accept(true);
         endHeld();
         PinnedReader former = held;
@@ -223,6 +268,9 @@ public final class Pin implements AutoCloseable {
 
   /** Lets the state go. */
   public synchronized void letGo() throws SQLException {
+    if (beforeImages != null) {
+      beforeImages.pinEnds();
+    }
     holding.accept(false);
     endHeld();
   }
@@ -245,7 +293,8 @@ public final class Pin implements AutoCloseable {
   public synchronized void close() throws SQLException {
     PinnedReader one = held;
     PinnedReader other = spare;
-    try (one;
+    try (restart;
+        one;
         other) {
       letGo();
     }

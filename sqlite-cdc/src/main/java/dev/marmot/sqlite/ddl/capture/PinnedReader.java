@@ -3,6 +3,7 @@ package dev.marmot.sqlite.ddl.capture;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.state.Header;
+import dev.marmot.sqlite.patch.SnapshotReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -17,7 +18,8 @@ record PinnedReader(
     Query userVersion,
     Query applicationId,
     Query ends,
-    Query log)
+    Query log,
+    SnapshotReader rows)
     implements AutoCloseable {
 
   static PinnedReader open(DatabaseFile file) throws SQLException {
@@ -32,7 +34,8 @@ record PinnedReader(
               new Query(connection, "PRAGMA main.user_version"),
               new Query(connection, "PRAGMA main.application_id"),
               new Query(connection, "ROLLBACK"),
-              new Query(connection, "PRAGMA main.wal_checkpoint(NOOP)"));
+              new Query(connection, "PRAGMA main.wal_checkpoint(NOOP)"),
+              new SnapshotReader(connection));
       done = true;
       return reader;
     } finally {

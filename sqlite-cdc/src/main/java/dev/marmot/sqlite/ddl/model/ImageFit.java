@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.ddl.model;
 
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.schema.NameIds;
@@ -174,7 +176,25 @@ public final class ImageFit {
         image.inserted(),
         image.resent(),
         image.movable(),
-        image.ownership());
+        image.ownership(),
+        edit(image));
+  }
+
+  /** A column that the writer of a patch did not know counts as unchanged. */
+  private Edit edit(RowImage image) {
+    if (image.edit().former().isEmpty()) {
+      return image.edit();
+    }
+    RowImage before = RowPatches.before(image);
+    List<Edit.Former> fitted = new ArrayList<>();
+    for (int i = 0; i < targets.size(); i++) {
+      for (Edit.Former former : image.edit().former()) {
+        if (targets.get(i).source() == image.key().size() + former.column()) {
+          fitted.add(new Edit.Former(i, targets.get(i).of(before), former.counter()));
+        }
+      }
+    }
+    return new Edit(image.edit().kind(), fitted);
   }
 
   /** A fitted image with the values of another one in the columns that its writer did not know. */

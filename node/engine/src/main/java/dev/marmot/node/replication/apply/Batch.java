@@ -81,6 +81,9 @@ final class Batch {
         tx.writerTerm(begin.term());
       } else if (action instanceof Action.Fire fire) {
         rowRules.apply(fire.changes(), entry.index(), slot++);
+        if (fire.fence().hasPolicy()) {
+          tx.merging().orElseThrow().changePolicy(fire.fence().getPolicy());
+        }
         note(fire.changes());
         news.add(observer -> observer.fired(fire.fence(), entry.index()));
       } else if (action instanceof Action.ApplyParts parts) {

@@ -8,11 +8,14 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Decides between the images of one change set and the rows with which they collide on a secondary
@@ -38,6 +41,7 @@ final class Collisions {
   private final boolean own;
   private final long position;
   private final List<Conflict> removed = new ArrayList<>();
+  private final List<RowImage> left = new ArrayList<>();
   private boolean displaced;
 
   Collisions(
@@ -60,12 +64,18 @@ final class Collisions {
     return displaced;
   }
 
+  /** The stored and deferred rows that were displaced so far. */
+  List<RowImage> left() {
+    return left;
+  }
+
   /**
    * Removes what collides with an image, unless the image loses.
    *
    * @param stored the table already has the image, so no other stored row can collide
+   * @param claims false for an ordered row that keeps its unique values
    */
-  Outcome resolve(ReplicaRow row, boolean stored) {
+  Outcome resolve(ReplicaRow row, boolean stored, boolean claims) {
     if (!row.hasUniqueIndexes()) {
       return Outcome.FREE;
     }
@@ -78,16 +88,23 @@ final class Collisions {
     boolean blocked = false;
     for (ReplicaRow collider : colliders) {
       if (collider.pending().isEmpty()) {
-        displace(collider);
+        displace(collider, row.image());
       } else if (own || !collider.setAside()) {
         blocked = true;
       }
     }
-    if (rules.keep(Rule.PARKED_IS_DISPLACED)) {
-      row.parkedColliders().forEach(this::displaceParked);
+    if (rules.keep(Rule.PARKED_IS_DISPLACED) && claims) {
+      row.parkedColliders().forEach(parked -> displaceParked(parked, row.image()));
     }
-    if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated) {
-      row.hiddenColliders().forEach(this::displaceHidden);
+    if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated && claims) {
+      row.hiddenColliders().forEach(hidden -> displaceHidden(hidden, row.image()));
+      tx.merging()
+          .filter(target -> !own && target.keeps(MergeRule.BEFORE_IMAGES_ARE_DISPLACED))
+          .ifPresent(
+              target ->
+                  target
+                      .rememberedColliders(row)
+                      .forEach(before -> displaceHidden(before, row.image())));
     }
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
   }
@@ -98,10 +115,11 @@ final class Collisions {
     row.reject();
   }
 
-  private void displace(ReplicaRow collider) {
+  private void displace(ReplicaRow collider, RowImage winner) {
     boolean waits = !own && isAboutToChange(collider.image());
     if (!waits) {
-      lost(collider.image(), Reason.DISPLACED);
+      displaced(collider.image(), winner);
+      left.add(collider.image());
     }
     collider.delete();
     if (waits) {
@@ -110,17 +128,24 @@ final class Collisions {
     displaced = true;
   }
 
-  private void displaceParked(Parked parked) {
-    lost(parked.image(), Reason.DISPLACED);
+  private void displaceParked(Parked parked, RowImage winner) {
+    displaced(parked.image(), winner);
+    left.add(tx.row(parked.image()).image());
     tx.unpark(parked);
     tx.row(parked.image()).displaced();
   }
 
-  private void displaceHidden(RowImage hidden) {
+  private void displaceHidden(RowImage hidden, RowImage winner) {
     if (!isAboutToChange(hidden)) {
-      lost(hidden, Reason.DISPLACED);
+      displaced(hidden, winner);
     }
-    tx.row(hidden.keyOnly()).hide();
+    ReplicaRow row = tx.row(hidden.keyOnly());
+    Optional<MergeTarget> merging =
+        tx.merging().filter(target -> target.merges(row.image().table()));
+    Optional<RowImage> seen = merging.flatMap(target -> target.seen(row));
+    row.hide();
+    merging.ifPresent(target -> row.skip());
+    seen.ifPresent(image -> merging.orElseThrow().keepSeen(row, image));
   }
 
   /**
@@ -135,12 +160,19 @@ final class Collisions {
   /** Logs the row that an image replaces without having seen it. */
   void overwritten(RowImage winner, RowImage loser, Reason reason) {
     if (reason != Reason.EQUAL || !window.repeated().repeats(changes, winner, position)) {
-      tx.conflict(conflict(loser, reason).onlyIfWrittenIn(window.forgotten(changes, winner)));
+      tx.conflict(
+          conflict(loser, reason, Optional.empty())
+              .onlyIfWrittenIn(window.forgotten(changes, winner)));
     }
   }
 
-  private void lost(RowImage image, Reason reason) {
-    remove(conflict(image, reason));
+  /** The entry names the winner if that takes over the loser's children. */
+  private void displaced(RowImage image, RowImage winner) {
+    boolean passes =
+        tx.merging().filter(target -> target.foreignKeys().passChildren(image, winner)).isPresent();
+    remove(
+        conflict(
+            image, Reason.DISPLACED, passes ? Optional.of(winner.keyOnly()) : Optional.empty()));
   }
 
   /** Logs a row that goes with the row that it references. */
@@ -159,13 +191,20 @@ final class Collisions {
   }
 
   /** The window knows the writer of the losing row on every node. */
-  private Conflict conflict(RowImage image, Reason reason) {
-    WriterEntry writer = window.lastWriter(image.keyHash());
+  private Conflict conflict(RowImage image, Reason reason, Optional<RowImage> now) {
+    WriterEntry writer = window.lastWriter(image.keyHash(), changes.origin(), changes.file());
     return new Conflict(
-        image.plain(), writer == null ? 0 : writer.origin(), changes.origin(), position, reason);
+        image.plain(),
+        writer == null ? 0 : writer.origin(),
+        changes.origin(),
+        position,
+        reason,
+        now);
   }
 
+  /** Logs a pending row, in place of an older version that has lost in the same way. */
   void lost(RowImage image, int loser, Reason reason) {
-    tx.conflict(new Conflict(image.plain(), loser, changes.origin(), position, reason));
+    Conflict entry = new Conflict(image.plain(), loser, changes.origin(), position, reason);
+    tx.merging().ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
   }
 }

@@ -130,6 +130,9 @@ final class Echoes {
    */
   private boolean changesRows(ChangeSet changes, WriterWindow window) {
     boolean others = changes.base() <= keptUntil || window.hasUnseen(changes);
+    if (outlook.keepsAside() && changes.hasEdits()) {
+      return true; // the ordered row under one of its keys may not be the one that it sent
+    }
     return changes.rows().stream()
         .anyMatch(
             row ->

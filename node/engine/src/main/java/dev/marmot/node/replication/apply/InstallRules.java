@@ -8,6 +8,7 @@ import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import java.util.Optional;
 
 /**
  * What a snapshot does to the rows and the bookkeeping of this node
@@ -43,23 +44,38 @@ final class InstallRules {
     if (rules.keep(Rule.INSTALL_MOVES)) {
       tx.follow(tx.movesSince(self, mine.file(), mine.position()), last.maxSeq());
     }
+    long covered = last.file() == mine.file() ? last.maxSeq() : 0;
+    ForeignKeyRepair.Cause cause =
+        new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
+    Optional<InstallMerging> merging =
+        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, covered));
     for (PendingKey key : tx.pending()) {
-      keepLocal(key, mine, theirs);
+      if (merging.isPresent()) {
+        merging.get().pending(key, () -> keepLocal(key, mine, theirs));
+      } else {
+        var unused = keepLocal(key, mine, theirs);
+      }
     }
+    merging.ifPresent(InstallMerging::before);
     tx.replaceRows(rules.keep(Rule.INSTALL_PARKS));
     if (theirs.writers().number() > 0) {
       tx.writerTerm(theirs.writers());
     }
     tx.uniteConflicts();
+    merging.ifPresent(InstallMerging::after);
     tx.position(theirs.term(), theirs.position());
   }
 
-  /** The local row stays, since it comes later; what it has not seen is hidden by it. */
-  private void keepLocal(PendingKey key, ReplicaState mine, ReplicaState theirs) {
+  /**
+   * The local row stays, since it comes later; what it has not seen is hidden by it.
+   *
+   * @return whether the key is still pending
+   */
+  private boolean keepLocal(PendingKey key, ReplicaState mine, ReplicaState theirs) {
     if (writers.lastWriter(key.keyHash()) != null
         && isUnseen(key, mine, theirs)
         && tx.cancelResend(key)) {
-      return;
+      return false;
     }
     boolean unseen = key.parked() || isUnseen(key, mine, theirs);
     if (unseen && rules.keep(Rule.INSTALL_SKIPS)) {
@@ -68,10 +84,11 @@ final class InstallRules {
     if ((unseen || key.hidden()) && rules.keep(Rule.INSTALL_HIDES)) {
       tx.hide(key);
     }
+    return true;
   }
 
   private boolean isUnseen(PendingKey key, ReplicaState mine, ReplicaState theirs) {
-    WriterEntry writer = writers.lastWriter(key.keyHash());
+    WriterEntry writer = writers.lastWriter(key.keyHash(), self, mine.file());
     if (writer == null) {
       return mine.position() + 1 < theirs.windowStart()
           && tx.mayBeUnseen(

@@ -43,7 +43,7 @@ final class KeptRowRules {
     try {
       if (!awaitsParent(row, rules) && row.colliders().isEmpty()) {
         tx.unpark(parked);
-        RowRules.store(row, parked.origin());
+        RowWrites.store(row, parked.origin());
       }
     } catch (RowRefusedException e) {
       tx.unpark(parked);

@@ -113,7 +113,7 @@ final class MoveRules {
     int origin = writer == null ? 0 : writer.origin();
     try {
       if (row.colliders().isEmpty() && !KeptRowRules.awaitsParent(row, rules)) {
-        RowRules.store(row, origin);
+        RowWrites.store(row, origin);
       } else {
         row.park(origin); // a pending row is in its way
       }

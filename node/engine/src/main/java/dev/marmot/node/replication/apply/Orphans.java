@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
@@ -22,9 +23,16 @@ final class Orphans {
   private final ChangeSet changes;
   private final Collisions collisions;
   private final int self;
+  private final Optional<MergeTarget> merging;
   private @Nullable Set<Long> arriving;
 
-  Orphans(WriterWindow window, ChangeSet changes, Collisions collisions, int self) {
+  Orphans(
+      WriterWindow window,
+      ChangeSet changes,
+      Collisions collisions,
+      int self,
+      Optional<MergeTarget> merging) {
+    this.merging = merging;
     this.window = window;
     this.changes = changes;
     this.collisions = collisions;
@@ -47,16 +55,18 @@ final class Orphans {
     Optional<RowImage> earlier =
         (own ? row.hidden() : row.stored())
             .filter(it -> !it.tombstone() && !it.sameContent(row.image()));
-    if (earlier.isEmpty()) {
-      return;
+    if (earlier.isEmpty()
+        || (!own && merging.filter(target -> target.sendsInsert(row)).isPresent())) {
+      return; // then this node's row is the later one
     }
     Deque<ReplicaRow> found = new ArrayDeque<>(row.dependents());
     if (!own && row.pending().isPresent() && row.colliders().isEmpty()) {
       // This node's next change would bring the earlier row back, above the children of the later
       // one.
       collisions.lost(earlier.get(), self, Conflict.Reason.INSERTED_TWICE);
-      RowRules.store(row, changes.origin());
+      RowWrites.store(row, changes.origin());
       row.send();
+      merging.ifPresent(target -> target.forgetLocalWrites(row));
     }
     while (!found.isEmpty()) {
       ReplicaRow child = found.removeFirst();

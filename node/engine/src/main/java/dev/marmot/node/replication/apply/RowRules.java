@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.replication.apply.RowWrites.Step;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -8,15 +9,14 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * rows that swap a unique value would displace each other.
  */
 public final class RowRules {
+
   private final ApplyTransaction tx;
   private final WriterWindow window;
   private final int self;
@@ -39,6 +40,7 @@ public final class RowRules {
   private final ProtocolRules rules;
   private final KeptRowRules kept;
   private final InsertedKeys inserted;
+  private final Resends resends;
 
   /** Newest row of this file's change log that the change sets of this transaction cover. */
   private long covered;
@@ -55,6 +57,7 @@ public final class RowRules {
     this.rules = rules;
     this.kept = new KeptRowRules(tx, rules);
     this.inserted = new InsertedKeys(tx);
+    this.resends = new Resends(tx, window, self);
   }
 
   /** Whether this very file has what the change set brings. */
@@ -74,7 +77,8 @@ public final class RowRules {
     if (keepsAside) {
       changes.rows().forEach(image -> forget(tx.row(image)));
     }
-    addWriters(changes, position, slot);
+    addWriters(changes, changes.rows(), position, slot);
+    tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
   }
 
   /** An origin names the rows that moved up to its base as all do. */
@@ -97,14 +101,17 @@ public final class RowRules {
     remembersWriters = remember;
   }
 
-  private void addWriters(ChangeSet changes, long position, int slot) {
-    if (!remembersWriters) {
-      return;
+  /**
+   * @param rows those that have an effect
+   */
+  private void addWriters(ChangeSet changes, List<RowImage> rows, long position, int slot) {
+    for (WriterEntry writer :
+        remembersWriters
+            ? WriterWindow.entries(changes, rows, position, slot)
+            : List.<WriterEntry>of()) {
+      window.add(writer);
+      tx.addWriters(writer);
     }
-    long[] hashes = changes.rows().stream().mapToLong(RowImage::keyHash).toArray();
-    WriterEntry writer = new WriterEntry(position, slot, changes.origin(), changes.file(), hashes);
-    window.add(writer);
-    tx.addWriters(writer);
   }
 
   /**
@@ -118,7 +125,7 @@ public final class RowRules {
     covered = own ? captured.maxSeq() : covered;
     forgetSeenMoves(captured);
     Placed placed =
-        new RowidRules(tx, window, rules, inserted).place(withoutStaleResends(captured, own));
+        new RowidRules(tx, window, rules, inserted).place(resends.withoutStale(captured, own));
     inserted.add(captured);
     new MoveRules(tx, window, rules).apply(placed.moved(), captured, own, position);
     ChangeSet changes = placed.changes();
@@ -126,52 +133,111 @@ public final class RowRules {
       tx.expect(changes.rows());
     }
     Collisions collisions = new Collisions(tx, window, rules, changes, own, position);
-    List<Step> steps = new ArrayList<>(changes.rows().size());
-    for (RowImage image : changes.rows()) {
-      if (!own) {
-        tx.keepDropped(image, changes.origin(), position);
-      }
-      if (rules.keep(Rule.USED_KEYS_ARE_SKIPPED) || !image.tombstone()) {
-        tx.keyUsed(image, own);
-      }
-      ReplicaRow row = tx.row(image);
+    Applying applying = new Applying(changes, own, position);
+    MergeRules merging = MergeRules.of(tx, window, rules, applying, self);
+    Pass pass = new Pass(applying, collisions, merging);
+    changes.rows().forEach(image -> compare(image, pass));
+    if (own) {
+      tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
+    }
+    removeOrphans(pass);
+    addWriters(changes, pass.effective, position, slot);
+    new RowWrites(tx, rules, kept, changes, collisions)
+        .write(pass.steps, merging == null ? List.of() : merging.unknownClaims());
+    if (!own) {
+      tx.merging()
+          .filter(MergeTarget::hasPendingKeys)
+          .ifPresent(target -> afterUnedited(target, changes));
+    }
+    tx.forEachWaiting(changes.origin(), kept::retry);
+    removed = collisions.removed();
+    if (merging == null) {
+      return placed;
+    }
+    removed.addAll(merging.finish(collisions.left()));
+    return new Placed(changes.with(pass.ordered), placed.moved());
+  }
+
+  /** A change set on its way through the passes. */
+  private static final class Pass {
+    private final Applying applying;
+    private final Collisions collisions;
+    private final @Nullable MergeRules merging;
+    private final List<Step> steps = new ArrayList<>();
+
+    /** The rows as they were sent, without those that were dropped. */
+    private final List<RowImage> effective = new ArrayList<>();
+
+    /** The ordered rows under its keys, as far as they are known. */
+    private final List<RowImage> ordered = new ArrayList<>();
+
+    Pass(Applying applying, Collisions collisions, @Nullable MergeRules merging) {
+      this.applying = applying;
+      this.collisions = collisions;
+      this.merging = merging;
+    }
+  }
+
+  /** Finds out what an image makes of its row. */
+  private void compare(RowImage image, Pass pass) {
+    ChangeSet changes = pass.applying.changes();
+    boolean own = pass.applying.own();
+    if (!own) {
+      tx.keepDropped(image, changes.origin(), pass.applying.position());
+    }
+    if (rules.keep(Rule.USED_KEYS_ARE_SKIPPED) || !image.tombstone()) {
+      tx.keyUsed(image, own);
+    }
+    ReplicaRow row = tx.row(image);
+    MergeRules merging = image.edit().kind() == Edit.Kind.NONE ? null : pass.merging;
+    Patches.Resolved resolved = merging == null ? null : merging.resolve(row);
+    if (resolved == null || resolved.effect() != Patches.Effect.DROPPED) {
+      pass.effective.add(image);
+    }
+    if (resolved == null || resolved.effect() == Patches.Effect.AS_SENT) {
       // What an older release resends is no write, so a resend of this node does not yield to it.
       boolean overrides = !own && (changes.resendsYield() || !image.resent());
-      steps.add(compare(changes, own, overrides ? overResend(row, collisions) : row, collisions));
+      pass.ordered.add(image);
+      pass.steps.add(
+          step(
+              overrides ? resends.override(row, covered, pass.collisions) : row,
+              pass,
+              merging == null || !merging.hidesConflict(image),
+              true));
+    } else if (resolved.row() != null) {
+      pass.ordered.add(resolved.row().image());
+      if (own || resolved.effect() == Patches.Effect.MERGED) {
+        pass.steps.add(
+            step(
+                resolved.row(),
+                pass,
+                false,
+                resolved.effect() == Patches.Effect.MERGED && image.edit().claims()));
+      }
     }
-    Orphans orphans = new Orphans(window, changes, collisions, self);
-    for (Step step : steps) {
+  }
+
+  private void removeOrphans(Pass pass) {
+    ChangeSet changes = pass.applying.changes();
+    Orphans orphans = new Orphans(window, changes, pass.collisions, self, tx.merging());
+    for (Step step : pass.steps) {
       RowImage image = step.row().image();
       if (Orphans.displaces(image)
           && window.isUnseen(changes, image, rules)
           && window.forgotten(changes, image).isEmpty()
           && tx.isReferenced(image)
           && rules.keep(Rule.ORPHANS_LEAVE)) {
-        orphans.of(step.row(), own);
+        orphans.of(step.row(), step.own());
       }
     }
-    addWriters(changes, position, slot);
-    List<Step> left = new ArrayList<>(steps.size());
-    for (Step step : steps) {
-      try {
-        makeRoom(step);
-        left.add(step);
-      } catch (RowRefusedException e) {
-        refused(step, changes.origin(), e);
+  }
+
+  private void afterUnedited(MergeTarget target, ChangeSet changes) {
+    for (RowImage image : changes.rows()) {
+      if (image.edit().kind() == Edit.Kind.NONE && target.merges(image.table())) {
+        PendingRebase.afterUnedited(target, tx.row(image));
       }
     }
-    left.sort(Comparator.comparing(step -> step.row().isWrittenLast()));
-    tx.writeAhead(left.stream().filter(Step::isPlainWrite).map(Step::row).toList());
-    for (Step step : left) {
-      try {
-        write(changes, present(step, collisions), collisions);
-      } catch (RowRefusedException e) {
-        refused(step, changes.origin(), e);
-      }
-    }
-    tx.forEachWaiting(changes.origin(), kept::retry);
-    removed = collisions.removed();
-    return placed;
   }
 
   /** The rows that the last change set has displaced or rejected. */
@@ -180,59 +246,22 @@ public final class RowRules {
   }
 
   /**
-   * A row that is only resent has no effect where another node wrote it meanwhile. Its origin sends
-   * the present row instead, for nodes of a release without this rule.
+   * Rules 1 and 2: settles the key, and keeps a stored row that loses without having been seen.
+   *
+   * @param replaces false for a merged row, whose conflicts are logged by value
    */
-  private ChangeSet withoutStaleResends(ChangeSet changes, boolean own) {
-    if (!changes.resendsYield() || !window.hasUnseen(changes)) {
-      return changes;
-    }
-    List<RowImage> fresh = new ArrayList<>();
-    for (RowImage image : changes.rows()) {
-      WriterEntry writer =
-          image.resent() && !image.over() ? window.lastWriter(image.keyHash()) : null;
-      if (writer == null
-          || writer.position() <= changes.base()
-          || (writer.origin() == changes.origin() && writer.file() == changes.file())) {
-        fresh.add(image);
-      } else if (own) {
-        tx.row(image).resend();
-      }
-    }
-    return changes.with(fresh);
-  }
-
-  /** The local row may hold a write that no trigger saw, so it is kept in the conflict log. */
-  private ReplicaRow overResend(ReplicaRow row, Collisions collisions) {
-    Optional<ReplicaRow> winner = row.overrideResend(covered);
-    winner.ifPresent(
-        now ->
-            now.stored()
-                .filter(local -> !local.sameContent(now.image()))
-                .ifPresent(
-                    local ->
-                        collisions.lost(
-                            local,
-                            self,
-                            now.image().tombstone() ? Reason.DELETED : Reason.OVERWRITTEN)));
-    return winner.orElse(row);
-  }
-
-  /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
-  private static void refused(Step step, int origin, RowRefusedException refusal) {
-    if (!step.pending() && !step.unchanged()) {
-      step.row().hold(origin, refusal.reason());
-    }
-  }
-
-  /** Rules 1 and 2: settles the key, and keeps a stored row that loses without having been seen. */
-  private Step compare(ChangeSet changes, boolean own, ReplicaRow row, Collisions collisions) {
+  private Step step(ReplicaRow row, Pass pass, boolean replaces, boolean claims) {
+    ChangeSet changes = pass.applying.changes();
+    boolean own = pass.applying.own();
+    Collisions collisions = pass.collisions;
     RowImage image = row.image();
     OptionalLong newest = row.pending();
     boolean wasPending = newest.isPresent();
     boolean pending = wasPending && !settles(changes, own, row, newest.getAsLong());
     window.repeated().ordered(image);
-    if (window.isUnseen(changes, image, rules) && rules.keep(Rule.CONFLICTS_EVERYWHERE)) {
+    if (replaces
+        && window.isUnseen(changes, image, rules)
+        && rules.keep(Rule.CONFLICTS_EVERYWHERE)) {
       RowImage loser = ordered(row, wasPending);
       if (loser != null && !loser.tombstone()) {
         reason(image, loser).ifPresent(why -> collisions.overwritten(image, loser, why));
@@ -242,7 +271,7 @@ public final class RowRules {
     if (own && !pending) {
       row.unskip();
     }
-    return new Step(row, pending, own, unchanged);
+    return new Step(row, pending, own, unchanged, claims);
   }
 
   /**
@@ -279,87 +308,6 @@ public final class RowRules {
       return waits.get();
     }
     return (pending ? row.hidden() : row.stored()).orElse(null);
-  }
-
-  private void makeRoom(Step step) {
-    ReplicaRow row = step.row();
-    // A newer image of the key is here: the older one is not in the way, nor waited for.
-    row.unpark();
-    row.unhold();
-    if (step.pending()) {
-      kept.hide(row);
-    } else {
-      row.unhide();
-    }
-    if (step.pending() || step.unchanged()) {
-      return;
-    }
-    if (row.image().tombstone()) {
-      row.delete();
-    } else if (row.hasUniqueIndexes() && rules.keep(Rule.MAKE_ROOM_FIRST)) {
-      row.vacate();
-    }
-  }
-
-  /**
-   * Images of one change set can collide when its origin did not know a UNIQUE index yet. Then the
-   * last one stays, everywhere, so one that was stored here may have to be written after all.
-   */
-  private static Step present(Step step, Collisions collisions) {
-    return step.unchanged() && collisions.anyDisplaced() && step.row().stored().isEmpty()
-        ? new Step(step.row(), step.pending(), step.own(), false)
-        : step;
-  }
-
-  /** Rules 3 and 4: displaces colliders, then writes, parks or keeps the image away. */
-  private void write(ChangeSet changes, Step step, Collisions collisions) {
-    ReplicaRow row = step.row();
-    boolean tombstone = row.image().tombstone();
-    if (step.pending() && !step.own()) {
-      row.skip();
-      row.backfill();
-    }
-    boolean displaces = !tombstone && (!step.pending() || rules.keep(Rule.SKIPPED_DISPLACES));
-    Collisions.Outcome outcome =
-        displaces ? collisions.resolve(row, step.unchanged()) : Collisions.Outcome.FREE;
-    if (step.pending() || tombstone || step.unchanged()) {
-      return;
-    }
-    if (outcome == Collisions.Outcome.REJECTED) {
-      collisions.reject(row);
-    } else if (outcome == Collisions.Outcome.BLOCKED
-        || (!step.own() && KeptRowRules.awaitsParent(row, rules))) {
-      row.delete();
-      row.park(changes.origin());
-    } else {
-      store(row, changes.origin());
-      if (!step.own() && row.isConvertedAhead()) {
-        row.resend();
-      }
-    }
-  }
-
-  /** Writes the image of a row; holds it where SQLite refuses it. */
-  static void store(ReplicaRow row, int origin) {
-    if (row.write() instanceof WriteResult.Refused refused) {
-      row.hold(origin, refused.reason());
-    }
-  }
-
-  /**
-   * One row on its way through the passes.
-   *
-   * @param unchanged an own image that equals the stored row: nothing to write
-   */
-  private record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged) {
-    /** Whether it is written in any case, and displaces nothing. */
-    boolean isPlainWrite() {
-      return !(pending
-          || unchanged
-          || row.image().tombstone()
-          || row.hasUniqueIndexes()
-          || row.awaitsParent());
-    }
   }
 
   /** After the last record of a transaction: parked images whose obstacle is gone are stored. */

@@ -140,7 +140,8 @@ public final class RowidRules {
       RowImage there =
           references.isEmpty()
               ? image
-              : image.with(KeyReference.follow(image.values(), references, this::referenced));
+              : image.converted(
+                  values -> KeyReference.follow(values, references, this::referenced));
       List<SqliteValue> followed =
           rules.keep(Rule.KEYS_FOLLOW)
               ? KeyReference.followInKey(image.key(), references, this::referenced)

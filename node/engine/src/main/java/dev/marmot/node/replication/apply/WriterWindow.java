@@ -7,10 +7,14 @@ import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +32,12 @@ public final class WriterWindow {
   private final int capacity;
   private final Deque<WriterEntry> entries = new ArrayDeque<>();
   private KeyHashMap<WriterEntry> newest = new KeyHashMap<>();
+
+  /** Of a key that was patched last, the writer before the patches of that file. */
+  private KeyHashMap<WriterEntry> beforePatches = new KeyHashMap<>();
+
+  /** The last write of each key that was not known to be an update. */
+  private KeyHashMap<WriterEntry> replacers = new KeyHashMap<>();
 
   /** The newest of the entries, whose keys are not in the map yet. */
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
@@ -53,15 +63,60 @@ public final class WriterWindow {
 
   /** The record that wrote the key last; null when it is unknown. */
   @Nullable WriterEntry lastWriter(long keyHash) {
+    sort();
+    return newest.get(keyHash);
+  }
+
+  /** The same without the patches of one file, which leave the writes before them in the row. */
+  @Nullable WriterEntry lastWriter(long keyHash, int origin, long file) {
+    WriterEntry last = lastWriter(keyHash);
+    return last != null && last.sort() == WriterEntry.Sort.PATCHED && isOf(last, origin, file)
+        ? beforePatches.get(keyHash)
+        : last;
+  }
+
+  /**
+   * The last write that may have replaced the row, if it is another file's and comes after a
+   * position.
+   */
+  @Nullable WriterEntry unseenReplacer(long keyHash, long base, int origin, long file) {
+    sort();
+    WriterEntry last = replacers.get(keyHash);
+    return last != null && last.position() > base && !isOf(last, origin, file) ? last : null;
+  }
+
+  private void sort() {
     while (!unsorted.isEmpty()) {
       WriterEntry entry = unsorted.removeFirst();
       onRollBack(() -> unsorted.addFirst(entry));
+      WriterEntry.Sort sort = entry.sort();
       for (long hash : entry.keyHashes()) {
-        keepForRollBack(hash, entry);
-        newest.put(hash, entry);
+        if (sort == WriterEntry.Sort.PATCHED) {
+          WriterEntry before = lastBefore(hash, entry);
+          if (before != null) {
+            put(beforePatches, hash, before);
+          }
+        } else if (sort != WriterEntry.Sort.UPDATED_WHOLE) {
+          put(replacers, hash, entry);
+        }
+        put(newest, hash, entry);
       }
     }
-    return newest.get(keyHash);
+  }
+
+  /** Null if there is none, or the patch only continues those of its file. */
+  private @Nullable WriterEntry lastBefore(long hash, WriterEntry patch) {
+    WriterEntry before = newest.get(hash);
+    return before != null
+            && before.sort() == WriterEntry.Sort.PATCHED
+            && isOf(before, patch.origin(), patch.file())
+        ? null
+        : before;
+  }
+
+  private void put(KeyHashMap<WriterEntry> map, long hash, WriterEntry entry) {
+    keepForRollBack(map, hash, entry);
+    map.put(hash, entry);
   }
 
   /**
@@ -73,7 +128,7 @@ public final class WriterWindow {
     if (!over && !hasUnseen(changes)) {
       return false;
     }
-    WriterEntry writer = lastWriter(image.keyHash());
+    WriterEntry writer = lastWriter(image.keyHash(), changes.origin(), changes.file());
     return writer == null
         ? changes.base() + 1 < start || over
         : !isOf(writer, changes.origin(), changes.file())
@@ -85,7 +140,7 @@ public final class WriterWindow {
    * had not applied. Rows move all the same: that verdict must not depend on what a store keeps.
    */
   Optional<ForgottenRange> forgotten(ChangeSet changes, RowImage image) {
-    return image.over() || lastWriter(image.keyHash()) != null
+    return image.over() || lastWriter(image.keyHash(), changes.origin(), changes.file()) != null
         ? Optional.empty()
         : Optional.of(new ForgottenRange(changes.base(), start, changes.origin(), changes.file()));
   }
@@ -130,6 +185,34 @@ public final class WriterWindow {
     return start;
   }
 
+  /**
+   * What is remembered of the rows of a change set: an entry for each sort of write, and at least
+   * one.
+   */
+  static List<WriterEntry> entries(
+      ChangeSet changes, List<RowImage> rows, long position, int slot) {
+    Map<WriterEntry.Sort, LongStream.Builder> hashes = new EnumMap<>(WriterEntry.Sort.class);
+    for (RowImage row : rows) {
+      hashes
+          .computeIfAbsent(WriterEntry.Sort.of(row.edit()), sort -> LongStream.builder())
+          .add(row.keyHash());
+    }
+    if (hashes.isEmpty()) {
+      hashes.put(WriterEntry.Sort.OTHER, LongStream.builder());
+    }
+    List<WriterEntry> entries = new ArrayList<>(hashes.size());
+    hashes.forEach(
+        (sort, keys) ->
+            entries.add(
+                new WriterEntry(
+                    position,
+                    sort.in(slot),
+                    changes.origin(),
+                    changes.file(),
+                    keys.build().toArray())));
+    return entries;
+  }
+
   /** Adds a record. Records at one position are added in the order of their slots. */
   void add(WriterEntry entry) {
     insert(entry);
@@ -152,6 +235,8 @@ public final class WriterWindow {
     entries.clear();
     unsorted.clear();
     newest = new KeyHashMap<>();
+    beforePatches = new KeyHashMap<>();
+    replacers = new KeyHashMap<>();
     keys = 0;
     start = position + 1;
   }
@@ -199,11 +284,10 @@ public final class WriterWindow {
   }
 
   /** Call before an entry takes or gives up a key. */
-  private void keepForRollBack(long hash, WriterEntry entry) {
+  private void keepForRollBack(KeyHashMap<WriterEntry> map, long hash, WriterEntry entry) {
     if (undo != null) {
-      WriterEntry before = newest.get(hash);
-      onRollBack(
-          before == null ? () -> newest.remove(hash, entry) : () -> newest.put(hash, before));
+      WriterEntry before = map.get(hash);
+      onRollBack(before == null ? () -> map.remove(hash, entry) : () -> map.put(hash, before));
     }
   }
 
@@ -231,9 +315,13 @@ public final class WriterWindow {
       onRollBack(() -> unsorted.addFirst(entry));
       return;
     }
-    for (long hash : entry.keyHashes()) {
-      keepForRollBack(hash, entry);
-      newest.remove(hash, entry);
+    for (KeyHashMap<WriterEntry> map : List.of(newest, beforePatches, replacers)) {
+      for (long hash : entry.keyHashes()) {
+        if (entry.equals(map.get(hash))) {
+          keepForRollBack(map, hash, entry);
+          map.remove(hash, entry);
+        }
+      }
     }
   }
 }

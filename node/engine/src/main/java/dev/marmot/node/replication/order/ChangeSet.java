@@ -2,6 +2,7 @@ package dev.marmot.node.replication.order;
 
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.TableChecksum;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
@@ -51,7 +52,14 @@ public record ChangeSet(
 
   /** The same without what the rows hold. */
   public ChangeSet keysOnly() {
-    return with(rows.stream().map(row -> row.keyOnly().numbered(false, row.ownership())).toList());
+    return with(
+        rows.stream()
+            .map(
+                row ->
+                    row.keyOnly()
+                        .numbered(false, row.ownership())
+                        .edited(Edit.of(row.edit().kind()), false))
+            .toList());
   }
 
   /** The same with other rows. */
@@ -68,6 +76,16 @@ public record ChangeSet(
         unfinished,
         resendsYield,
         checksums);
+  }
+
+  /** Whether any row says what was done to it. */
+  public boolean hasEdits() {
+    for (int i = 0; i < rows.size(); i++) {
+      if (rows.get(i).edit().kind() != Edit.Kind.NONE) {
+        return true;
+      }
+    }
+    return false;
   }
 
   public int origin() {

@@ -109,6 +109,7 @@ public final class Origin {
     this.outlines = chunks.outlines();
     this.flight = new Flight(options, rules, outlines);
     store.sendDocumentsIf(() -> options.allowed().test(WireFeature.DOCUMENTS));
+    store.sendEditsIf(() -> options.allowed().test(WireFeature.MERGING));
     this.recordSender = new RecordSender(proposals, rules);
   }
 

@@ -155,6 +155,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
             .setWinningOrigin(conflict.winningOrigin())
             .setPosition(conflict.position())
             .setTombstone(conflict.losing().tombstone())
+            .addAllLostColumns(conflict.lostColumns())
             .setReason(conflict.reason().name());
     conflict.now().ifPresent(row -> entry.addAllNewKey(text.key(row)));
     return entry.build();

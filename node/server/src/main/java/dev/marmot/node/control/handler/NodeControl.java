@@ -72,11 +72,8 @@ public final class NodeControl implements ControlPlane {
 
     PositionHandler positions =
         new PositionHandler(node.config().self().value(), node.replicator());
-    ConflictsHandler conflicts = new ConflictsHandler(node.store());
-    RemovalsHandler removals = new RemovalsHandler(node);
     this.handlers =
-        new PrimaryHandler(node)
-            .addTo(feed.handlers(), health)
+        addRowCalls(new PrimaryHandler(node).addTo(feed.handlers(), health))
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
             .on(ControlGrpc.getBarrierMethod(), new BarrierHandler(barrier)::pass)
             .on(ControlGrpc.getPositionMethod(), positions::position)
@@ -88,13 +85,6 @@ public final class NodeControl implements ControlPlane {
             .atOnce(ControlGrpc.getCancelWorkMethod(), work::cancel)
             .atOnce(ControlGrpc.getThreadsMethod(), EventsHandler::threads)
             .atOnce(ControlGrpc.getSetLogLevelMethod(), EventsHandler::level)
-            .atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
-            .atOnce(ControlGrpc.getConflictsMethod(), conflicts::page)
-            .atOnce(ControlGrpc.getHeldMethod(), held::page)
-            .on(ControlGrpc.getRetryMethod(), held::retry)
-            .atOnce(ControlGrpc.getRemovalsMethod(), removals::page)
-            .on(ControlGrpc.getAcceptRemovalsMethod(), removals::accept)
-            .on(ControlGrpc.getRetryRemovalsMethod(), removals::retry)
             .atOnce(ControlGrpc.getSchemaChangesMethod(), schema::page)
             .on(ControlGrpc.getApplySchemaMethod(), schema::apply)
             .atOnce(ControlGrpc.getShardsMethod(), shards::show)
@@ -111,6 +101,22 @@ public final class NodeControl implements ControlPlane {
                 request -> CompletableFuture.failedFuture(Starting.notWaiting(request)))
             .on(ControlGrpc.getVerifyMethod(), verifier::verify)
             .on(ControlGrpc.getResetMethod(), reset::reset);
+  }
+
+  /** The calls about rows that have lost or wait, and about the policy that decides that. */
+  private CallHandlers addRowCalls(CallHandlers all) {
+    ConflictsHandler conflicts = new ConflictsHandler(node.store());
+    RemovalsHandler removals = new RemovalsHandler(node);
+    PolicyHandler policy = new PolicyHandler(node);
+    return all.atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
+        .atOnce(ControlGrpc.getConflictsMethod(), conflicts::page)
+        .atOnce(ControlGrpc.getPolicyMethod(), policy::show)
+        .on(ControlGrpc.getChangePolicyMethod(), policy::change)
+        .atOnce(ControlGrpc.getHeldMethod(), held::page)
+        .on(ControlGrpc.getRetryMethod(), held::retry)
+        .atOnce(ControlGrpc.getRemovalsMethod(), removals::page)
+        .on(ControlGrpc.getAcceptRemovalsMethod(), removals::accept)
+        .on(ControlGrpc.getRetryRemovalsMethod(), removals::retry);
   }
 
   @Override

@@ -1,0 +1,144 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
+import dev.marmot.sqlite.InstallTransaction;
+import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * Treats the rows of a snapshot as other nodes' writes under the pending keys of tables that merge
+ * (docs/internals/merging.md#snapshots). Confined to one installation.
+ */
+final class InstallMerging {
+  private final InstallTransaction install;
+  private final ApplyTransaction tx;
+  private final MergeTarget target;
+  private final WriterWindow writers;
+  private final ForeignKeyRepair.Cause cause;
+  private final long covered;
+  private final List<Kept> kept = new ArrayList<>();
+  private final List<RowImage> parents = new ArrayList<>();
+  private final List<PendingKey> children = new ArrayList<>();
+  private Set<List<Long>> formerOrphans = Set.of();
+
+  private record Kept(RowImage key, PendingRebase.Local local) {}
+
+  /**
+   * @param writers the writer window of the snapshot
+   * @param covered newest change log row of this node's change sets in the snapshot
+   */
+  InstallMerging(
+      InstallTransaction install,
+      ApplyTransaction tx,
+      WriterWindow writers,
+      ForeignKeyRepair.Cause cause,
+      long covered) {
+    this.install = install;
+    this.tx = tx;
+    this.target = tx.merging().orElseThrow();
+    this.writers = writers;
+    this.cause = cause;
+    this.covered = covered;
+  }
+
+  /**
+   * Call for each pending key.
+   *
+   * @param shadow stores what the snapshot has under the key, if another node may have written it
+   */
+  void pending(PendingKey key, BooleanSupplier shadow) {
+    if (!target.merges(key.key().table())) {
+      var unused = shadow.getAsBoolean();
+      return;
+    }
+    ReplicaRow row = tx.row(install.local(key));
+    Optional<RowImage> seen =
+        target.keeps(MergeRule.INSTALL_REBASES) ? target.seenAfter(row, covered) : Optional.empty();
+    target.ownApplied(covered);
+    PendingRebase.Local local = PendingRebase.Local.of(target, row, seen);
+    boolean untouched = target.isUntouched(row);
+    if (!shadow.getAsBoolean()) {
+      return;
+    }
+    if (row.image().tombstone()) {
+      parents.add(row.image());
+    } else if (target.foreignKeys().any()) {
+      children.add(key);
+    }
+    if (untouched && target.isUntouched(row)) {
+      if (seen.isEmpty() || seen.get().tombstone() || !differs(key, row, seen.get())) {
+        return;
+      }
+      row.skip(); // it was displaced, or written before the window begins
+    }
+    kept.add(new Kept(row.image().keyOnly(), local));
+  }
+
+  private boolean differs(PendingKey key, ReplicaRow row, RowImage seen) {
+    install.hide(key);
+    boolean same =
+        row.hidden().map(hidden -> tx.row(hidden).image()).filter(seen::sameContent).isPresent();
+    if (same) {
+      row.unhide();
+    }
+    return !same;
+  }
+
+  /** Call before the other rows are replaced. */
+  void before() {
+    formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
+  }
+
+  /**
+   * The orphans in which a pending row takes part; the others are being repaired by other nodes.
+   */
+  private List<Orphan> orphans() {
+    ForeignKeyChecks checks = target.foreignKeys();
+    if (!checks.any() || !target.keeps(MergeRule.INSTALL_REPAIRS)) {
+      return List.of();
+    }
+    List<Orphan> found = new ArrayList<>(checks.childrenOf(parents));
+    children.forEach(key -> found.addAll(checks.missingParentsOf(install.local(key))));
+    return found;
+  }
+
+  private static List<Long> identity(Orphan orphan) {
+    return List.of(orphan.child().keyHash(), orphan.parent().keyHash());
+  }
+
+  /** Call after that, when the conflict log has the snapshot's entries. */
+  void after() {
+    ForeignKeyRepair repair = new ForeignKeyRepair(tx, writers, cause, true);
+    PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
+    for (Kept one : kept) {
+      Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(tx::row);
+      WriterEntry replacer =
+          writers.unseenReplacer(one.key().keyHash(), cause.base(), cause.self(), cause.file());
+      if (row.isPresent() && replacer != null && replacer.sort() == WriterEntry.Sort.OTHER) {
+        PendingRebase.afterUnedited(target, row.get());
+      } else if (row.isPresent() && replacer != null && !one.local().inserts()) {
+        rebase.replaced(row.get(), one.local(), replacer.origin(), replacer.position());
+      } else if (row.isPresent() && replacer != null && row.get().stored().isPresent()) {
+        target.keepSeen(row.get(), one.key());
+      } else if (row.isPresent()) {
+        rebase.keep(row.get(), one.local().seen(), one.local().inserts());
+      }
+    }
+    orphans().stream()
+        .filter(orphan -> !formerOrphans.contains(identity(orphan)))
+        .forEach(repair::repair);
+    repair.run();
+  }
+}

@@ -1,0 +1,228 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.ApplyTransaction.Parked;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.SqliteValue;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the edited rows of one change set make of the ordered rows
+ * (docs/internals/merging.md#ordering). Confined to that change set.
+ */
+final class Patches {
+  /** What becomes of an edited row. */
+  enum Effect {
+    /** Its image is the ordered row. */
+    AS_SENT,
+    /** A patch was applied to the ordered row. */
+    MERGED,
+    /** Its row was deleted or replaced: the ordered row stays. */
+    DROPPED,
+    /** A patch whose ordered row this node does not know. */
+    UNKNOWN
+  }
+
+  /**
+   * @param sent the edited image
+   * @param row with the ordered row from now on; null if that is not known
+   * @param concurrent whether the ordered row had a write that the origin had not seen
+   * @param local what was known of the key before, if it was pending
+   */
+  record Resolved(
+      Effect effect,
+      RowImage sent,
+      @Nullable ReplicaRow row,
+      boolean concurrent,
+      PendingRebase.@Nullable Local local) {}
+
+  private final ApplyTransaction tx;
+  private final MergeTarget target;
+  private final WriterWindow window;
+  private final ProtocolRules rules;
+  private final Applying applying;
+  private final ChangeSet changes;
+
+  Patches(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
+    this.tx = tx;
+    this.target = tx.merging().orElseThrow();
+    this.window = window;
+    this.rules = rules;
+    this.applying = applying;
+    this.changes = applying.changes();
+  }
+
+  /** Call before any row of the change set is written. Logs what loses. */
+  Resolved resolve(ReplicaRow row) {
+    RowImage sent = row.image();
+    boolean pending = row.pending().isPresent();
+    boolean concurrent = isConcurrent(sent);
+    WriterEntry replacer = concurrent ? replacer(sent) : null;
+    PendingRebase.Local local = pending && !settles(row) ? local(row, !concurrent) : null;
+    if (replacer != null) {
+      logDropped(sent, replacer);
+      return new Resolved(
+          Effect.DROPPED, sent, ordered(row, pending).map(tx::row).orElse(null), true, local);
+    }
+    if (!sent.edit().isPatch() || !concurrent || (!pending && !isReadable(row))) {
+      return new Resolved(Effect.AS_SENT, sent, row, concurrent, local);
+    }
+    Optional<RowImage> ordered = ordered(row, pending);
+    if (ordered.isEmpty()) {
+      return new Resolved(Effect.UNKNOWN, sent, null, true, local);
+    }
+    return new Resolved(Effect.MERGED, sent, tx.row(merge(ordered.get(), sent)), true, local);
+  }
+
+  private boolean settles(ReplicaRow row) {
+    return applying.own() && row.pending().orElseThrow() <= changes.maxSeq();
+  }
+
+  /**
+   * If not, a patch's image is the resulting row. A displaced row leaves no trace in the window.
+   */
+  private boolean isConcurrent(RowImage sent) {
+    if (!sent.over() && !window.hasUnseen(changes)) {
+      return false;
+    }
+    if (!target.keeps(MergeRule.ALWAYS_PATCH) && sent.edit().isPatch() && wroteLast(sent)) {
+      return false;
+    }
+    return sent.over()
+        || sent.edit().kind() == Edit.Kind.PATCH_KEEPING_UNIQUE
+        || window.isUnseen(changes, sent, rules)
+        || replacer(sent) != null;
+  }
+
+  /** Whether the change set's origin is the last writer of the key. */
+  boolean wroteLast(RowImage sent) {
+    WriterEntry last = window.lastWriter(sent.keyHash());
+    return last != null && last.origin() == changes.origin();
+  }
+
+  private @Nullable WriterEntry replacer(RowImage sent) {
+    WriterEntry replacer =
+        sent.edit().kind() == Edit.Kind.INSERT
+            ? null
+            : window.unseenReplacer(
+                sent.keyHash(), changes.base(), changes.origin(), changes.file());
+    return replacer != null
+            && target.keeps(
+                replacer.sort() == WriterEntry.Sort.DELETED
+                    ? MergeRule.DELETE_WINS
+                    : MergeRule.SAME_ROW_ONLY)
+        ? replacer
+        : null;
+  }
+
+  /** Of several change sets at one position, the last one's image has all their writes. */
+  private void logDropped(RowImage sent, WriterEntry replacer) {
+    if (sent.tombstone() || (sent.edit().isPatch() && sent.edit().former().isEmpty())) {
+      return;
+    }
+    target.replaceConflict(
+        new Conflict(
+            sent.edited(sent.edit(), false),
+            changes.origin(),
+            replacer.origin(),
+            applying.position(),
+            Reason.DELETED));
+  }
+
+  /** A patch that is not concurrent tells what its origin had, and so what this node had, too. */
+  private PendingRebase.Local local(ReplicaRow row, boolean exact) {
+    RowImage sent = row.image();
+    Optional<RowImage> seen = target.seen(row);
+    boolean teaches =
+        exact
+            && !applying.own()
+            && sent.edit().isPatch()
+            && !sent.tombstone()
+            && target.keeps(MergeRule.PATCHES_TEACH);
+    if (seen.isEmpty() && teaches && target.isUntouched(row)) {
+      seen = Optional.of(RowPatches.before(sent));
+    }
+    return PendingRebase.Local.of(target, row, seen);
+  }
+
+  /** Not if the table is missing here, or the stored row is too large to be read. */
+  private boolean isReadable(ReplicaRow row) {
+    return row.held().isPresent()
+        || (row.hasTable()
+            && row.stored()
+                .filter(stored -> stored.values().isEmpty() && !row.image().values().isEmpty())
+                .isEmpty());
+  }
+
+  private Optional<RowImage> ordered(ReplicaRow row, boolean pending) {
+    Optional<RowImage> kept = row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
+    if (kept.isPresent()) {
+      return Optional.of(tx.row(kept.get()).image().content());
+    }
+    if (pending) {
+      return target.ordered(row);
+    }
+    // Under a key that was cancelled, this file has the node's own patch already.
+    boolean unknown = target.isCopy() ? target.isLeftOut(row) : applying.own();
+    return unknown || !isReadable(row)
+        ? Optional.empty()
+        : Optional.of(row.stored().orElse(row.image().keyOnly()));
+  }
+
+  private RowImage merge(RowImage ordered, RowImage patch) {
+    if (patch.tombstone()) {
+      return ordered;
+    }
+    if (!ordered.tombstone()) {
+      logOverwritten(ordered, patch);
+    } else if (!patch.edit().claims() || !target.keeps(MergeRule.CLAIM_RESTORES)) {
+      if (!patch.edit().former().isEmpty()) {
+        Reason reason = patch.edit().kind() == Edit.Kind.PATCH ? Reason.DELETED : Reason.DISPLACED;
+        target.replaceConflict(
+            new Conflict(
+                patch.edited(patch.edit(), false),
+                changes.origin(),
+                0,
+                applying.position(),
+                reason));
+      }
+      return ordered;
+    }
+    return RowPatches.apply(ordered, patch).edited(Edit.of(patch.edit().kind()), false);
+  }
+
+  /** The entry's image names the columns that lost, as a patch names those that it changes. */
+  private void logOverwritten(RowImage ordered, RowImage patch) {
+    List<Integer> columns = RowPatches.overwritten(ordered, patch);
+    if (columns.isEmpty() || !target.keeps(MergeRule.CONFLICT_BY_VALUE)) {
+      return;
+    }
+    List<SqliteValue> values = RowPatches.valuesFor(ordered, patch);
+    List<Edit.Former> lost =
+        columns.stream()
+            .filter(column -> !values.get(column).equals(patch.values().get(column)))
+            .map(column -> new Edit.Former(column, SqliteValue.Null.NULL, false))
+            .toList();
+    WriterEntry writer = window.lastWriter(patch.keyHash(), changes.origin(), changes.file());
+    tx.conflict(
+        new Conflict(
+            patch.plain().with(values).edited(new Edit(Edit.Kind.PATCH, lost), false),
+            writer == null ? 0 : writer.origin(),
+            changes.origin(),
+            applying.position(),
+            lost.isEmpty() ? Reason.EQUAL : Reason.OVERWRITTEN));
+  }
+}

@@ -1,0 +1,191 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.RowRefusedException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings the local row of a pending key up to date with the ordered row
+ * (docs/internals/merging.md#pending-keys). Confined to one apply transaction.
+ *
+ * @param repair is told what happens to rows in the file
+ */
+record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignKeyRepair repair) {
+  /**
+   * A pending key before another version is ordered.
+   *
+   * @param seen the ordered values on which its local writes are based; null if they are not known
+   * @param inserts whether these writes create a row, which has nothing to do with the ordered one
+   */
+  record Local(@Nullable RowImage seen, boolean inserts) {
+    static Local of(MergeTarget target, ReplicaRow row, Optional<RowImage> seen) {
+      boolean isNew = seen.filter(RowImage::tombstone).isPresent() && row.stored().isPresent();
+      return new Local(seen.orElse(null), isNew || target.mayInsert(row, seen.isPresent()));
+    }
+  }
+
+  /** This node's own row is ordered, and the key has newer writes. */
+  void afterOwn(Patches.Resolved resolved, Local local) {
+    ReplicaRow row = tx.row(resolved.sent());
+    RowImage seen = local.seen();
+    if (resolved.effect() == Patches.Effect.AS_SENT) {
+      boolean remembered = target.remembersSent(row);
+      // The memory does not know yet of a write that this transaction has made.
+      if (!resolved.concurrent() && remembered && row.pending().orElse(0) < Long.MAX_VALUE) {
+        row.unhide(); // so its later change sets need no transaction
+        row.unskip();
+        return;
+      }
+      // Otherwise the local row may have taken in other nodes' writes since the capture.
+      seen = remembered || !resolved.concurrent() ? resolved.sent().content() : null;
+    } else if (seen != null && resolved.effect() != Patches.Effect.DROPPED) {
+      seen = RowPatches.apply(seen, resolved.sent());
+    }
+    row.skip();
+    keep(row, seen, seen == null || target.mayInsert(row, true));
+  }
+
+  /** Another node's row is ordered. */
+  void afterForeign(Patches.Resolved resolved, Local local, Applying applying) {
+    ReplicaRow row = tx.row(resolved.sent());
+    if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
+      row.unhide();
+    }
+    if (resolved.sent().edit().replaces() && (!local.inserts() || target.hasLostLocalWrites(row))) {
+      replaced(row, local, applying.changes().origin(), applying.position());
+    } else if (resolved.sent().edit().replaces() && row.stored().isPresent()) {
+      target.keepSeen(row, row.image().keyOnly()); // so it is not sent as a patch of another row
+    } else if (local.seen() != null) {
+      keep(row, local.seen(), local.inserts());
+    } else if (resolved.sent().edit().isPatch()
+        && !local.inserts()
+        && target.keeps(MergeRule.MERGE_BY_VALUE)) {
+      mergeByValue(row);
+    }
+  }
+
+  /** Stores what the local row is based on, after that has taken in the ordered row. */
+  void keep(ReplicaRow row, @Nullable RowImage seen, boolean inserts) {
+    if (seen != null) {
+      Optional<RowImage> ordered =
+          inserts || !target.keeps(MergeRule.REBASE) ? Optional.empty() : row.hidden();
+      target.keepSeen(row, ordered.map(it -> rebase(row, seen, tx.row(it).image())).orElse(seen));
+    }
+  }
+
+  /** Returns what the local row is based on afterwards. */
+  private RowImage rebase(ReplicaRow row, RowImage seen, RowImage ordered) {
+    Optional<RowImage> local = row.stored().filter(it -> fits(it, seen) && fits(it, ordered));
+    Optional<ColumnGroups> groups = local.flatMap(it -> target.groups(row));
+    if (groups.isEmpty() || (target.keeps(MergeRule.WHOLE_IN_FLIGHT) && !target.beginRebase(row))) {
+      return seen;
+    }
+    ColumnGroups.Rebased rebased =
+        groups.get().rebase(seen.values(), local.get().values(), ordered.values());
+    return rebased.row().equals(local.get().values()) || write(local.get().with(rebased.row()))
+        ? seen.with(rebased.seen())
+        : seen;
+  }
+
+  private static boolean fits(RowImage local, RowImage other) {
+    return !other.tombstone() && local.shape().equals(other.shape());
+  }
+
+  /**
+   * Without a before-image, groups that still have the patch's former values count as unchanged.
+   */
+  private void mergeByValue(ReplicaRow row) {
+    RowImage patch = row.image();
+    if (!patch.tombstone()) {
+      var unused = rebase(row, RowPatches.before(patch), patch);
+    }
+  }
+
+  /** False if a pending row, or the schema, is in the way. */
+  private boolean write(RowImage image) {
+    ReplicaRow row = tx.row(image);
+    try {
+      boolean written =
+          row.colliders().isEmpty()
+              && !row.awaitsParent()
+              && row.write() instanceof WriteResult.Stored;
+      if (written) {
+        repair.written(image);
+      }
+      return written;
+    } catch (RowRefusedException e) {
+      return false; // the ordered row is tried again when the key is settled
+    }
+  }
+
+  /**
+   * The row that the local writes were meant for is gone. The file gets what has taken its place.
+   *
+   * @param row with that image
+   */
+  void replaced(ReplicaRow row, Local local, int winner, long position) {
+    RowImage ordered = row.image().content();
+    Optional<RowImage> stored = row.stored();
+    boolean tooLarge =
+        stored
+            .filter(it -> it.values().isEmpty() && !row.image().shape().columns().isEmpty())
+            .isPresent();
+    if (tooLarge || !target.keeps(MergeRule.END_LOST_UPDATES)) {
+      return; // it is sent whole
+    }
+    if (stored.isPresent()) {
+      logLost(
+          row,
+          stored.get(),
+          local,
+          new Conflict(stored.get(), self, winner, position, Reason.DELETED));
+      row.delete();
+      repair.removed(stored.get());
+    }
+    target.forgetLocalWrites(row);
+    target.keepSeen(row, !ordered.tombstone() && write(ordered) ? ordered : ordered.keyOnly());
+  }
+
+  private void logLost(ReplicaRow row, RowImage stored, Local local, Conflict conflict) {
+    RowImage seen = local.seen();
+    if (!target.keeps(MergeRule.LOG_LOST_UPDATES) || stored.sameContent(row.image())) {
+      return;
+    }
+    Optional<Edit> changed =
+        seen != null && fits(stored, seen)
+            ? target.groups(row).map(groups -> groups.diff(seen.values(), stored.values()))
+            : Optional.empty();
+    if (changed.filter(edit -> edit.former().isEmpty()).isEmpty()) {
+      target.replaceConflict(
+          new Conflict(
+              stored.edited(changed.orElse(Edit.NONE), false),
+              self,
+              conflict.winningOrigin(),
+              conflict.position(),
+              conflict.reason()));
+    }
+  }
+
+  /**
+   * A row that does not say what was done to it may be a new one, so the local row will replace it.
+   */
+  static void afterUnedited(MergeTarget target, ReplicaRow row) {
+    if (row.pending().isPresent()
+        && row.stored().isPresent()
+        && target.keeps(MergeRule.UNEDITED_REPLACES)) {
+      target.forgetLocalWrites(row);
+      target.keepSeen(row, row.image().keyOnly());
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowRefusedException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The passes of {@link RowRules} that change the file: rows make room, then images are written.
+ * Confined to one change set.
+ */
+record RowWrites(
+    ApplyTransaction tx,
+    ProtocolRules rules,
+    KeptRowRules kept,
+    ChangeSet changes,
+    Collisions collisions) {
+  private static final Logger log = LoggerFactory.getLogger(RowWrites.class);
+
+  /**
+   * @param claims rows that are not written, but take their unique values from others
+   */
+  void write(List<Step> steps, List<ReplicaRow> claims) {
+    List<Step> left = new ArrayList<>(steps.size());
+    for (Step step : steps) {
+      try {
+        makeRoom(step);
+        left.add(step);
+      } catch (RowRefusedException e) {
+        refused(step, e);
+      }
+    }
+    // A row that keeps its unique values loses them to one that claims them.
+    left.sort(
+        Comparator.comparing((Step step) -> step.row().isWrittenLast())
+            .thenComparing(Step::claims));
+    tx.writeAhead(left.stream().filter(Step::isPlainWrite).map(Step::row).toList());
+    for (Step step : left) {
+      try {
+        write(present(step));
+      } catch (RowRefusedException e) {
+        refused(step, e);
+      }
+    }
+    for (ReplicaRow row : claims) {
+      try {
+        var unused = collisions.resolve(row, false, true);
+      } catch (RowRefusedException e) {
+        log.atDebug().setCause(e).log("collisions not found"); // the key's whole row decides them
+      }
+    }
+  }
+
+  /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
+  private void refused(Step step, RowRefusedException refusal) {
+    if (!step.pending() && !step.unchanged()) {
+      step.row().hold(changes.origin(), refusal.reason());
+    }
+  }
+
+  private void makeRoom(Step step) {
+    ReplicaRow row = step.row();
+    // A newer image of the key is here: the older one is not in the way, nor waited for.
+    row.unpark();
+    row.unhold();
+    if (step.pending()) {
+      kept.hide(row);
+    } else {
+      row.unhide();
+    }
+    if (step.pending() || step.unchanged()) {
+      return;
+    }
+    if (row.image().tombstone()) {
+      row.delete();
+    } else if (row.hasUniqueIndexes() && rules.keep(Rule.MAKE_ROOM_FIRST)) {
+      row.vacate();
+    }
+  }
+
+  /**
+   * Images of one change set can collide when its origin did not know a UNIQUE index yet. Then the
+   * last one stays, everywhere, so one that was stored here may have to be written after all.
+   */
+  private Step present(Step step) {
+    return step.unchanged() && collisions.anyDisplaced() && step.row().stored().isEmpty()
+        ? new Step(step.row(), step.pending(), step.own(), false, step.claims())
+        : step;
+  }
+
+  /** Rules 3 and 4: displaces colliders, then writes, parks or keeps the image away. */
+  private void write(Step step) {
+    ReplicaRow row = step.row();
+    boolean tombstone = row.image().tombstone();
+    if (step.pending() && !step.own()) {
+      row.skip();
+      row.backfill();
+    }
+    boolean displaces =
+        !tombstone && (!step.pending() || (step.claims() && rules.keep(Rule.SKIPPED_DISPLACES)));
+    Collisions.Outcome outcome =
+        displaces
+            ? collisions.resolve(row, step.unchanged(), step.claims())
+            : Collisions.Outcome.FREE;
+    if (step.pending() || tombstone || step.unchanged()) {
+      return;
+    }
+    if (outcome == Collisions.Outcome.REJECTED) {
+      collisions.reject(row);
+    } else if (outcome == Collisions.Outcome.BLOCKED
+        || (!step.own() && KeptRowRules.awaitsParent(row, rules))) {
+      row.delete();
+      row.park(changes.origin());
+    } else {
+      store(row, changes.origin());
+      if (!step.own() && row.isConvertedAhead()) {
+        row.resend();
+      }
+    }
+  }
+
+  /** Writes the image of a row; holds it where SQLite refuses it. */
+  static void store(ReplicaRow row, int origin) {
+    if (row.write() instanceof WriteResult.Refused refused) {
+      row.hold(origin, refused.reason());
+    }
+  }
+
+  /**
+   * One row on its way through the passes.
+   *
+   * @param unchanged an own image that equals the stored row: nothing to write
+   * @param claims whether its unique values are new to the ordered row, so that it displaces others
+   */
+  record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged, boolean claims) {
+    /** Whether it is written in any case, and displaces nothing. */
+    boolean isPlainWrite() {
+      return !(pending
+          || unchanged
+          || row.image().tombstone()
+          || row.hasUniqueIndexes()
+          || row.awaitsParent());
+    }
+  }
+}

@@ -1,0 +1,91 @@
+package dev.marmot.sqlite;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The columns of one table that merge together, and its counters. Indexes count the columns outside
+ * the key. Immutable.
+ *
+ * @param groups every column that is no counter is in one of them
+ * @param unique the columns on which UNIQUE indexes depend; they are in one group
+ * @param hasUniqueIndexes also true if those have only key columns
+ */
+public record ColumnGroups(
+    List<List<Integer>> groups,
+    List<Integer> counters,
+    Set<Integer> unique,
+    boolean hasUniqueIndexes) {
+  /**
+   * A local row that has taken in other nodes' writes.
+   *
+   * @param seen the ordered values on which that row is based; it differs from them by the same
+   *     local changes as before
+   */
+  public record Rebased(List<SqliteValue> row, List<SqliteValue> seen) {}
+
+  /** The patch that leads from one row to the other. */
+  public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
+    List<Edit.Former> former = new ArrayList<>(2);
+    boolean claims = false;
+    for (List<Integer> group : groups) {
+      if (differ(group, before, after)) {
+        for (int column : group) {
+          former.add(new Edit.Former(column, before.get(column), false));
+          claims |= unique.contains(column);
+        }
+      }
+    }
+    for (int column : counters) {
+      if (!before.get(column).equals(after.get(column))) {
+        former.add(new Edit.Former(column, before.get(column), true));
+      }
+    }
+    former.sort(Comparator.comparingInt(Edit.Former::column));
+    Edit.Kind unclaimed = hasUniqueIndexes ? Edit.Kind.PATCH_KEEPING_UNIQUE : Edit.Kind.PATCH;
+    return new Edit(claims ? Edit.Kind.PATCH_SETTING_UNIQUE : unclaimed, former);
+  }
+
+  /**
+   * A three-way merge: groups that the local row has changed stay, since they are ordered later.
+   */
+  public Rebased rebase(
+      List<SqliteValue> seen, List<SqliteValue> local, List<SqliteValue> ordered) {
+    List<SqliteValue> row = new ArrayList<>(local);
+    List<SqliteValue> base = new ArrayList<>(seen);
+    for (List<Integer> group : groups) {
+      if (!differ(group, seen, local)) {
+        copy(group, ordered, row);
+        copy(group, ordered, base);
+      }
+    }
+    for (int column : counters) {
+      Optional<SqliteValue> value =
+          local.get(column).equals(seen.get(column))
+              ? Optional.of(ordered.get(column))
+              : RowPatches.shifted(local.get(column), seen.get(column), ordered.get(column));
+      if (value.isPresent()) {
+        row.set(column, value.get());
+        base.set(column, ordered.get(column));
+      }
+    }
+    return new Rebased(row, base);
+  }
+
+  private static boolean differ(
+      List<Integer> group, List<SqliteValue> one, List<SqliteValue> other) {
+    for (int i = 0; i < group.size(); i++) {
+      if (!one.get(group.get(i)).equals(other.get(group.get(i)))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static void copy(List<Integer> group, List<SqliteValue> from, List<SqliteValue> to) {
+    group.forEach(column -> to.set(column, from.get(column)));
+  }
+}

@@ -1,0 +1,73 @@
+package dev.marmot.sqlite;
+
+import java.util.List;
+
+/**
+ * What the writer of a row image did to the row (docs/internals/merging.md). Immutable.
+ *
+ * @param former of a patch, the previous values of all columns in its changed groups, in column
+ *     order
+ */
+public record Edit(Kind kind, List<Former> former) {
+  public static final Edit NONE = new Edit(Kind.NONE, List.of());
+  public static final Edit INSERT = new Edit(Kind.INSERT, List.of());
+  public static final Edit WHOLE = new Edit(Kind.WHOLE, List.of());
+  public static final Edit DELETE = new Edit(Kind.DELETE, List.of());
+
+  /** The order is that of the numbers on the wire. */
+  public enum Kind {
+    /** The image replaces whatever is under its key, as in a table that does not merge. */
+    NONE,
+    /** A new row, also after a delete. */
+    INSERT,
+    /** An update without a before-image. */
+    WHOLE,
+    DELETE,
+    /** An update in a table without UNIQUE indexes. With a tombstone, it changes nothing. */
+    PATCH,
+    /** An update that leaves the columns of the table's UNIQUE indexes alone. */
+    PATCH_KEEPING_UNIQUE,
+    /** An update that sets them. */
+    PATCH_SETTING_UNIQUE;
+
+    @SuppressWarnings("EnumOrdinal")
+    public int number() {
+      return ordinal();
+    }
+  }
+
+  /**
+   * @param column index among the image's values
+   * @param counter whether the difference is added, instead of the value being set
+   */
+  public record Former(int column, SqliteValue value, boolean counter) {}
+
+  public Edit {
+    former = List.copyOf(former);
+  }
+
+  /** An edit without former values. */
+  public static Edit of(Kind kind) {
+    return switch (kind) {
+      case NONE -> NONE;
+      case INSERT -> INSERT;
+      case WHOLE -> WHOLE;
+      case DELETE -> DELETE;
+      default -> new Edit(kind, List.of());
+    };
+  }
+
+  public boolean isPatch() {
+    return kind.compareTo(Kind.PATCH) >= 0;
+  }
+
+  /** Whether it ends the life of the row that was under the key. */
+  public boolean replaces() {
+    return kind == Kind.INSERT || kind == Kind.DELETE;
+  }
+
+  /** Whether the image's unique values are the resulting row's, whatever was under the key. */
+  public boolean claims() {
+    return !isPatch() || kind == Kind.PATCH_SETTING_UNIQUE;
+  }
+}

@@ -1,0 +1,57 @@
+package dev.marmot.sqlite;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds rows whose declared foreign keys do not hold, in tables that merge
+ * (docs/internals/merging.md#foreign-keys). A deferred or rejected parent exists. Belongs to one
+ * apply transaction.
+ */
+public interface ForeignKeyChecks {
+  /** Whether there is any such foreign key. A copy has none. */
+  boolean any();
+
+  /** Whether one of them leads to the image's table. */
+  boolean isReferenced(RowImage parent);
+
+  /** The stored rows that reference one of these removed rows; a tombstone serves for its key. */
+  List<Orphan> childrenOf(List<RowImage> parents);
+
+  /** The references of a stored row to primary keys that do not exist. */
+  List<Orphan> missingParentsOf(RowImage child);
+
+  /** The newest conflict log entry after a position that says that the row was displaced. */
+  Optional<Conflict> displacement(RowImage parent, long after);
+
+  /** Whether the children of a displaced row are to reference the row that displaced it. */
+  boolean passChildren(RowImage displaced, RowImage survivor);
+
+  /** What happens to a child whose parent was deleted. */
+  enum Remedy {
+    /** ON DELETE CASCADE. */
+    CASCADE,
+    /** The reference cannot be cleared, and the schema does not ask for a delete. */
+    DELETE,
+    /** The reference gets {@link Orphan#replacement}. */
+    REPLACE,
+    /** The policy keeps it. */
+    REPORT
+  }
+
+  /**
+   * A child without its parent. Immutable.
+   *
+   * @param parent has at least its key
+   * @param places of the reference in the child's key followed by its values; in the order of the
+   *     parent's key
+   * @param toPrimaryKey whether the reference holds that key
+   */
+  record Orphan(
+      RowImage child,
+      RowImage parent,
+      List<Integer> places,
+      boolean toPrimaryKey,
+      Remedy remedy,
+      List<SqliteValue> replacement) {}
+}

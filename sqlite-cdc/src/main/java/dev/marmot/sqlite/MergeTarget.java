@@ -1,0 +1,88 @@
+package dev.marmot.sqlite;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The primitives of merging in one apply transaction (docs/internals/merging.md). All rows are
+ * those of that transaction, and all images come back in this node's columns. Confined to the
+ * applier thread.
+ */
+public interface MergeTarget {
+  boolean keeps(MergeRule rule);
+
+  /** Whether the policy has a table merge, and several nodes write. */
+  boolean merges(String table);
+
+  /** Whether the file is a copy: nothing is sent from it. */
+  boolean isCopy();
+
+  /** Whether a copy still lacks the ordered row under a key that was pending at its donor. */
+  boolean isLeftOut(ReplicaRow row);
+
+  /** Replaces the cluster's policy, unless the text is of an outdated version. */
+  void changePolicy(String text);
+
+  /** Empty if the row's table does not replicate here. */
+  Optional<ColumnGroups> groups(ReplicaRow row);
+
+  /** This node's change sets up to this change log row are applied now. */
+  void ownApplied(long maxSeq);
+
+  /** The ordered row or tombstone under a pending key; empty if it is not known. */
+  Optional<RowImage> ordered(ReplicaRow row);
+
+  /** The ordered values on which the local writes of a pending key are based, if they are known. */
+  Optional<RowImage> seen(ReplicaRow row);
+
+  /** The same after a snapshot that has this node's change sets up to this change log row. */
+  Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq);
+
+  /** Whether no write of another node has come under the key since it became pending. */
+  boolean isUntouched(ReplicaRow row);
+
+  /** Stores the result of {@link #seen} beside the row's shadowed image, if it has one. */
+  void keepSeen(ReplicaRow row, RowImage seen);
+
+  /** Whether the version that this node has sent of the row, up to now, is in memory. */
+  boolean remembersSent(ReplicaRow row);
+
+  /**
+   * Whether the pending writes of the key may include the insert of a new row.
+   *
+   * @param seenKnown whether the row's before-image is known, so that a REPLACE can be told from an
+   *     insert
+   */
+  boolean mayInsert(ReplicaRow row, boolean seenKnown);
+
+  /** Whether an insert of the row is known to be on its way. */
+  boolean sendsInsert(ReplicaRow row);
+
+  /** The pending writes of the key are lost: no later patch builds on them. */
+  void forgetLocalWrites(ReplicaRow row);
+
+  /**
+   * Call before other nodes' writes are merged into a pending row. False if a whole version of it
+   * is on its way, which replaces them in any case.
+   */
+  boolean beginRebase(ReplicaRow row);
+
+  /** Whether this transaction has called {@link #forgetLocalWrites}. */
+  boolean hasLostLocalWrites(ReplicaRow row);
+
+  /** The key is pending from now on, as if the application had written it. */
+  void send(ReplicaRow row);
+
+  boolean hasPendingKeys();
+
+  /**
+   * The ordered rows of other pending keys that are only in memory, and have a unique value of the
+   * image.
+   */
+  List<RowImage> rememberedColliders(ReplicaRow row);
+
+  /** Adds to the conflict log, or replaces the image of the same entry. */
+  void replaceConflict(Conflict conflict);
+
+  ForeignKeyChecks foreignKeys();
+}

@@ -1,0 +1,227 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
+import dev.marmot.sqlite.table.TableSet;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The foreign keys between the replicated tables of one schema. Confined to the applier thread. */
+final class DeclaredForeignKeys implements AutoCloseable {
+  /**
+   * Parents in one query: without an index on the child's columns, each query reads its whole
+   * table.
+   */
+  private static final int MOST_PARENTS = 100;
+
+  private final Connection connection;
+  private final TableSet<TableWriter> tables;
+  private final Map<String, List<Declared>> byChild = new HashMap<>();
+  private final Map<String, List<Declared>> byParent = new HashMap<>();
+  private final IdentityHashMap<Declared, CastQuery> lookups = new IdentityHashMap<>();
+
+  /**
+   * @param from places of its columns in the child's key followed by its values
+   * @param to the same in the parent, ascending
+   * @param defaults the expressions of the child's columns
+   */
+  record Declared(
+      TableSchema child,
+      List<Integer> from,
+      TableSchema parent,
+      List<Integer> to,
+      String onDelete,
+      boolean nullable,
+      List<String> defaults) {
+    boolean toPrimaryKey() {
+      return to.size() == RowReader.keyArity(parent) && to.get(to.size() - 1) == to.size() - 1;
+    }
+  }
+
+  private record Column(String from, String to, boolean notNull, String fallback) {}
+
+  private record Head(String child, long id, String parent, String onDelete) {}
+
+  private DeclaredForeignKeys(Connection connection, TableSet<TableWriter> tables) {
+    this.connection = connection;
+    this.tables = tables;
+  }
+
+  static DeclaredForeignKeys read(Connection connection, TableSet<TableWriter> tables)
+      throws SQLException {
+    Map<Head, List<Column>> all = new LinkedHashMap<>();
+    try (Query query =
+        new Query(
+            connection,
+            """
+            SELECT t.name, f.id, f."table", f.on_delete, f."from",
+              coalesce(f."to",(SELECT name FROM pragma_table_info(f."table",'main') WHERE pk=f.seq+1),''),
+              c."notnull", ifnull(c.dflt_value,'NULL')
+            FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name,'main') AS f, pragma_table_xinfo(t.name,'main') AS c
+            WHERE t.type='table' AND t.rootpage>0 AND c.name=f."from" COLLATE NOCASE ORDER BY t.name, f.id
+            """)) {
+      query.forEach(
+          row ->
+              all.computeIfAbsent(
+                      new Head(row.text(0), row.number(1), row.text(2), row.text(3)),
+                      head -> new ArrayList<>())
+                  .add(new Column(row.text(4), row.text(5), row.number(6) != 0, row.text(7))));
+    }
+    Map<String, TableSchema> byName = new HashMap<>();
+    tables.schema().tables().values().forEach(table -> byName.put(Sql.fold(table.name()), table));
+    DeclaredForeignKeys keys = new DeclaredForeignKeys(connection, tables);
+    all.forEach(
+        (head, columns) -> {
+          TableSchema child = byName.get(Sql.fold(head.child()));
+          TableSchema parent = byName.get(Sql.fold(head.parent()));
+          if (child != null && parent != null) {
+            keys.add(child, parent, head.onDelete(), columns);
+          }
+        });
+    return keys;
+  }
+
+  /** A foreign key with a generated or missing column is left alone. */
+  private void add(TableSchema child, TableSchema parent, String onDelete, List<Column> columns) {
+    columns.sort(Comparator.comparing(column -> place(parent, column.to())));
+    List<Integer> from = columns.stream().map(column -> place(child, column.from())).toList();
+    List<Integer> to = columns.stream().map(column -> place(parent, column.to())).toList();
+    if (!from.contains(-1) && !to.contains(-1)) {
+      boolean nullable =
+          columns.stream().noneMatch(Column::notNull)
+              && Collections.min(from) >= RowReader.keyArity(child);
+      Declared key =
+          new Declared(
+              child,
+              from,
+              parent,
+              to,
+              onDelete,
+              nullable,
+              columns.stream().map(Column::fallback).toList());
+      byChild.computeIfAbsent(child.name(), name -> new ArrayList<>()).add(key);
+      byParent.computeIfAbsent(parent.name(), name -> new ArrayList<>()).add(key);
+    }
+  }
+
+  private static List<String> names(TableSchema table) {
+    return Stream.concat(RowReader.keyNames(table).stream(), table.columns().stream()).toList();
+  }
+
+  private static int place(TableSchema table, String column) {
+    return names(table).stream().map(Sql::fold).toList().indexOf(Sql.fold(column));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // each reading of the schema makes another object
+  boolean areOf(TableSet<TableWriter> present) {
+    return tables == present;
+  }
+
+  boolean isEmpty() {
+    return byChild.isEmpty();
+  }
+
+  List<Declared> from(String child) {
+    return byChild.getOrDefault(child, List.of());
+  }
+
+  List<Declared> to(String parent) {
+    return byParent.getOrDefault(parent, List.of());
+  }
+
+  /**
+   * Whether a row is stored that these values reference. The parent's columns give affinity and
+   * collation.
+   */
+  boolean hasParent(Declared key, List<SqliteValue> values) throws SQLException {
+    return lookups
+            .computeIfAbsent(
+                key,
+                it ->
+                    new CastQuery(
+                        connection,
+                        p ->
+                            "SELECT 1 FROM main.%s WHERE %s=%s"
+                                .formatted(
+                                    Sql.quote(key.parent().name()),
+                                    columns(key.parent(), key.to()),
+                                    parameters(p, 0, key.to().size()))))
+            .bind(values)
+            .number(0)
+        == 1;
+  }
+
+  /** The keys of the stored rows whose reference has one of these values. */
+  List<List<SqliteValue>> children(Declared key, List<List<SqliteValue>> parents)
+      throws SQLException {
+    List<List<SqliteValue>> found = new ArrayList<>();
+    int width = key.from().size();
+    List<String> keyNames = RowReader.keyNames(key.child());
+    for (int first = 0; first < parents.size(); first += MOST_PARENTS) {
+      List<List<SqliteValue>> some =
+          parents.subList(first, Math.min(parents.size(), first + MOST_PARENTS));
+      try (CastQuery query =
+          new CastQuery(
+              connection,
+              p ->
+                  "SELECT %s FROM main.%s WHERE %s IN (SELECT * FROM (VALUES %s))"
+                      .formatted(
+                          keyNames.stream().map(Sql::quote).collect(Collectors.joining(",")),
+                          Sql.quote(key.child().name()),
+                          columns(key.child(), key.from()),
+                          IntStream.range(0, some.size())
+                              .mapToObj(i -> parameters(p, i * width, width))
+                              .collect(Collectors.joining(","))))) {
+        query
+            .bind(some.stream().flatMap(List::stream).toList())
+            .forEach(row -> found.add(row.values(0, keyNames.size())));
+      }
+    }
+    return found;
+  }
+
+  /** What ON DELETE SET DEFAULT stores. */
+  List<SqliteValue> defaults(Declared key) throws SQLException {
+    List<SqliteValue> values = new ArrayList<>();
+    try (Query query = new Query(connection, "SELECT " + String.join(",", key.defaults()))) {
+      query.forEach(row -> values.addAll(row.values(0, key.defaults().size())));
+    }
+    return values;
+  }
+
+  private static String columns(TableSchema table, List<Integer> places) {
+    List<String> names = names(table);
+    return places.stream()
+        .map(names::get)
+        .map(Sql::quote)
+        .collect(Collectors.joining(",", "(", ")"));
+  }
+
+  private static String parameters(CastQuery.Parameters parameters, int before, int count) {
+    return IntStream.rangeClosed(before + 1, before + count)
+        .mapToObj(i -> "+" + parameters.at(i))
+        .collect(Collectors.joining(",", "(", ")"));
+  }
+
+  @Override
+  public void close() throws SQLException {
+    for (CastQuery query : lookups.values()) {
+      query.close();
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.patch.AppliedRows;
+import dev.marmot.sqlite.patch.BeforeImages;
+import dev.marmot.sqlite.patch.LogView;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.RememberedRows;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the write connection keeps for merging between transactions, and what the present one has to
+ * tell the {@link BeforeImages} when it commits. Confined to the applier thread.
+ */
+public final class MergeState {
+  private final Connection connection;
+  private final BookkeepingMemory memory;
+  private final SchemaTracker<TableWriter> tracker;
+  private final StoreOptions options;
+  private final Map<String, Boolean> merges = new HashMap<>();
+
+  /**
+   * Key hashes of a copy's rows that were pending at its donor, whose ordered rows are not known.
+   */
+  private final Set<Long> leftOut = new HashSet<>();
+
+  private @Nullable BeforeImages images;
+  private @Nullable LogView view;
+  private @Nullable DeclaredForeignKeys foreignKeys;
+  private MergePolicy committed;
+
+  // Of the present transaction.
+  private MergePolicy policy;
+  private AppliedRows rows = new AppliedRows();
+  private final Set<Long> lost = new HashSet<>();
+  private final Set<Long> rebased = new HashSet<>();
+  private boolean invalidates;
+
+  MergeState(
+      Connection connection,
+      BookkeepingMemory memory,
+      SchemaTracker<TableWriter> tracker,
+      StoreOptions options) {
+    this.connection = connection;
+    this.memory = memory;
+    this.tracker = tracker;
+    this.options = options;
+    this.committed =
+        memory.meta(MergePolicy.KEY).map(MergePolicy::parse).orElse(MergePolicy.OVERWRITE);
+    this.policy = committed;
+  }
+
+  /** Call once for the application's file, and never for a copy. */
+  public BeforeImages rememberRows() {
+    images = new BeforeImages(options, committed, memory.state());
+    return images;
+  }
+
+  /**
+   * @param newest row of the change log; empty in a schema change, which may have logged rows
+   *     itself
+   */
+  void begin(OptionalLong newest) throws SQLException {
+    policy(committed);
+    rows = new AppliedRows();
+    lost.clear();
+    rebased.clear();
+    invalidates = false;
+    if (newest.isEmpty()) {
+      rows.addUnknownRows();
+    } else if (images != null && images.isActive()) {
+      images.scan(view(), newest.getAsLong());
+    }
+  }
+
+  private LogView view() {
+    view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
+    return view;
+  }
+
+  MergePolicy policy() {
+    return policy;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  private void policy(MergePolicy next) {
+    if (next != policy) {
+      policy = next;
+      merges.clear();
+    }
+  }
+
+  public void changePolicy(MergePolicy next) throws SQLException {
+    next.save(connection);
+    policy(next);
+  }
+
+  boolean isActive() {
+    return images != null && images.isActive();
+  }
+
+  boolean merges(String table) {
+    return merges.computeIfAbsent(table, policy::merges);
+  }
+
+  /** Empty for a copy. */
+  Optional<RememberedRows> remembered() {
+    return Optional.ofNullable(images).map(it -> it.remembered(view()));
+  }
+
+  /** Whether what is remembered of the pending rows still holds. */
+  boolean isValid() {
+    return !invalidates;
+  }
+
+  DeclaredForeignKeys foreignKeys() throws SQLException {
+    if (foreignKeys == null || !foreignKeys.areOf(tracker.tables())) {
+      if (foreignKeys != null) {
+        foreignKeys.close();
+      }
+      foreignKeys = null; // also if the reading fails
+      foreignKeys = DeclaredForeignKeys.read(connection, tracker.tables());
+    }
+    return foreignKeys;
+  }
+
+  /** A row was stored, or deleted if it is a tombstone. */
+  void wrote(RowImage row) {
+    if (isActive()) {
+      rows.add(row);
+    } else if (!leftOut.isEmpty()) {
+      leftOut.remove(row.keyHash());
+    }
+  }
+
+  /** What the transaction leaves under the key is no before-image. */
+  void wroteUnknown(long keyHash) {
+    rows.addUnknown(keyHash);
+  }
+
+  /** Rows were written in other ways, but none that is pending. */
+  public void wroteUnknownRows() {
+    rows.addUnknownRows();
+  }
+
+  /** Pending rows, or the change log, were changed in other ways. */
+  public void invalidate() {
+    invalidates = true;
+  }
+
+  void foreignWrite() {
+    if (images != null) {
+      images.foreignWrite();
+    }
+  }
+
+  Set<Long> lost() {
+    return lost;
+  }
+
+  Set<Long> rebased() {
+    return rebased;
+  }
+
+  public Set<Long> leftOut() {
+    return leftOut;
+  }
+
+  /**
+   * Runs the commit.
+   *
+   * @param keepsAway whether the file has, or had, shadowed rows
+   */
+  void commit(ReplicaState state, boolean keepsAway, Waiting.Action<Integer> commit)
+      throws SQLException {
+    Waiting.Action<Boolean> both =
+        () -> {
+          var unused = commit.run();
+          if (!policy.equals(committed)) {
+            memory.meta(MergePolicy.KEY, policy.text());
+          }
+          committed = policy;
+          if (images != null) {
+            images.committed(
+                new BeforeImages.Commit(state, policy, rows, lost, rebased, invalidates));
+          }
+          return true;
+        };
+    // Otherwise the application need not wait for a capture that is under way.
+    boolean concerns = keepsAway || invalidates || !rows.isEmpty();
+    var unused =
+        (images != null && images.isActive() && concerns) ? images.locked(both) : both.run();
+  }
+}

@@ -1,0 +1,190 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
+import dev.marmot.sqlite.ForeignKeyChecks.Remedy;
+import dev.marmot.sqlite.KeyReference;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.SqliteError;
+import dev.marmot.sqlite.kept.ConflictLog;
+import dev.marmot.sqlite.patch.PolicyRule;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader.StoredRow;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Finds orphans in the write connection's file. Confined to one apply transaction. */
+record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements ForeignKeyChecks {
+  private static final String WHAT = "check foreign keys";
+
+  private MergeState state() {
+    return in.side().merging();
+  }
+
+  private DeclaredForeignKeys keys() {
+    return in.open().get(WHAT, state()::foreignKeys);
+  }
+
+  @Override
+  public boolean any() {
+    return state().isActive() && !keys().isEmpty();
+  }
+
+  @Override
+  public boolean isReferenced(RowImage parent) {
+    return !keys().to(parent.table()).isEmpty();
+  }
+
+  private boolean merges(DeclaredForeignKeys.Declared key) {
+    return state().merges(key.child().name()) && state().merges(key.parent().name());
+  }
+
+  /** Empty if the image lacks one of the values, or one is NULL. */
+  private static Optional<List<SqliteValue>> at(
+      List<Integer> places, RowImage row, TableSchema table) {
+    int keys = row.key().size();
+    boolean whole = !row.tombstone() && row.shape().columns().equals(table.columns());
+    if (!whole && Collections.max(places) >= keys) {
+      return Optional.empty();
+    }
+    return Optional.of(
+            places.stream()
+                .map(i -> i < keys ? row.key().get(i) : row.values().get(i - keys))
+                .toList())
+        .filter(values -> !values.contains(SqliteValue.Null.NULL));
+  }
+
+  @Override
+  public List<Orphan> childrenOf(List<RowImage> parents) {
+    List<Orphan> found = new ArrayList<>();
+    parents.stream()
+        .collect(Collectors.groupingBy(RowImage::table, TreeMap::new, Collectors.toList()))
+        .forEach(
+            (table, rows) ->
+                keys().to(table).stream()
+                    .filter(this::merges)
+                    .forEach(key -> in.open().run(WHAT, () -> addChildren(key, rows, found))));
+    return found;
+  }
+
+  private void addChildren(
+      DeclaredForeignKeys.Declared key, List<RowImage> parents, List<Orphan> found)
+      throws SQLException {
+    Map<List<SqliteValue>, RowImage> byValues = new LinkedHashMap<>();
+    parents.forEach(
+        parent ->
+            at(key.to(), parent, key.parent()).ifPresent(values -> byValues.put(values, parent)));
+    TableWriter table = Objects.requireNonNull(in.side().tables().named(key.child().name()));
+    for (List<SqliteValue> childKey : keys().children(key, List.copyOf(byValues.keySet()))) {
+      StoredRow stored = childKey.contains(SqliteValue.Null.NULL) ? null : table.find(childKey);
+      if (stored != null && stored.whole()) {
+        RowImage child = table.image(stored, table.keys().keyHash(table.keys().encode(childKey)));
+        List<SqliteValue> values = at(key.from(), child, key.child()).orElseThrow();
+        RowImage parent = key.toPrimaryKey() ? parent(key, values) : byValues.get(values);
+        if (parent != null && !keys().hasParent(key, values) && !isKept(parent)) {
+          found.add(orphan(key, child, parent));
+        }
+      }
+    }
+  }
+
+  @Override
+  public List<Orphan> missingParentsOf(RowImage child) {
+    List<Orphan> found = new ArrayList<>();
+    for (DeclaredForeignKeys.Declared key : keys().from(child.table())) {
+      Optional<List<SqliteValue>> values =
+          key.toPrimaryKey() && merges(key) ? at(key.from(), child, key.child()) : Optional.empty();
+      if (values.isPresent() && !in.open().get(WHAT, () -> keys().hasParent(key, values.get()))) {
+        RowImage parent = in.open().get(WHAT, () -> parent(key, values.get()));
+        if (!isKept(parent)) {
+          found.add(in.open().get(WHAT, () -> orphan(key, child, parent)));
+        }
+      }
+    }
+    return found;
+  }
+
+  private boolean isKept(RowImage parent) {
+    ReplicaRow row = tx.row(parent);
+    return row.parked().isPresent() || row.held().isPresent();
+  }
+
+  /** A tombstone of the row that a reference to a primary key names. */
+  private RowImage parent(DeclaredForeignKeys.Declared key, List<SqliteValue> values)
+      throws SQLException {
+    TableWriter table = Objects.requireNonNull(in.side().tables().named(key.parent().name()));
+    OptionalLong rowid =
+        key.parent().keyKind() == TableSchema.KeyKind.ROWID_ALIAS
+            ? KeyReference.keyIn(values.get(0))
+            : OptionalLong.empty();
+    List<SqliteValue> named =
+        rowid.isPresent() ? List.of(new SqliteValue.Int(rowid.getAsLong())) : values;
+    return new RowImage(
+        key.parent().shape(),
+        named,
+        List.of(),
+        true,
+        false,
+        table.keys().keyHash(table.keys().encode(named)));
+  }
+
+  private Orphan orphan(DeclaredForeignKeys.Declared key, RowImage child, RowImage parent)
+      throws SQLException {
+    List<SqliteValue> replacement = Collections.nCopies(key.from().size(), SqliteValue.Null.NULL);
+    Remedy remedy = key.nullable() ? Remedy.REPLACE : Remedy.DELETE;
+    if (state().policy().says(PolicyRule.Kind.REPORT, child.table())) {
+      remedy = Remedy.REPORT;
+    } else if (key.onDelete().equals("CASCADE")) {
+      remedy = Remedy.CASCADE;
+    } else if (key.onDelete().equals("SET DEFAULT")) {
+      List<SqliteValue> defaults = defaults(key);
+      if (!defaults.isEmpty() && keys().hasParent(key, defaults)) {
+        remedy = Remedy.REPLACE;
+        replacement = defaults;
+      }
+    }
+    return new Orphan(child, parent, key.from(), key.toPrimaryKey(), remedy, replacement);
+  }
+
+  private List<SqliteValue> defaults(DeclaredForeignKeys.Declared key) throws SQLException {
+    try {
+      return keys().defaults(key);
+    } catch (SQLException e) {
+      if (!SqliteError.isStatementFault(e)) {
+        throw e;
+      }
+      return List.of(); // it calls a function of the application; the reference is cleared instead
+    }
+  }
+
+  @Override
+  public Optional<Conflict> displacement(RowImage parent, long after) {
+    // A patch that finds its row displaced is logged as well, but names no survivor.
+    return in
+        .open()
+        .get(WHAT, () -> ConflictLog.displacements(in.side().connection(), parent, after))
+        .stream()
+        .reduce((older, newer) -> newer.losing().edit().isPatch() ? older : newer);
+  }
+
+  @Override
+  public boolean passChildren(RowImage displaced, RowImage survivor) {
+    return survivor.edit().kind() != Edit.Kind.NONE
+        && isReferenced(survivor)
+        && (displaced.values().equals(survivor.values())
+            || state().policy().says(PolicyRule.Kind.FOLLOW, survivor.table()));
+  }
+}

@@ -1,0 +1,283 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.RememberedRows;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The primitives of merging on the write connection. Confined to one apply transaction. */
+final class SqliteMerging implements MergeTarget {
+  private static final Logger log = LoggerFactory.getLogger(SqliteMerging.class);
+  private static final String READ = "read the before-images";
+
+  private final SqliteTransaction tx;
+  private final RowContext in;
+  private final MergeState state;
+  private final long applied;
+  private final SqliteForeignKeys foreignKeys;
+  private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
+
+  /** By table, the ordered rows that are only in memory. */
+  private final Map<String, Remembered> remembered = new HashMap<>();
+
+  private long covered;
+
+  private record Remembered(Map<RowKey, RowImage> rows, HiddenValues values) {}
+
+  /**
+   * @param applied newest change log row of the change sets that the file had before
+   */
+  SqliteMerging(SqliteTransaction tx, RowContext in, long applied) {
+    this.tx = tx;
+    this.in = in;
+    this.state = in.side().merging();
+    this.applied = applied;
+    this.covered = applied;
+    this.foreignKeys = new SqliteForeignKeys(tx, in);
+  }
+
+  @Override
+  public boolean keeps(MergeRule rule) {
+    return in.side().options().keeps(rule);
+  }
+
+  @Override
+  public boolean merges(String table) {
+    return state.isActive() && state.merges(table);
+  }
+
+  @Override
+  public boolean isCopy() {
+    return !in.side().again().sends();
+  }
+
+  @Override
+  public boolean isLeftOut(ReplicaRow row) {
+    return state.leftOut().contains(row.image().keyHash());
+  }
+
+  @Override
+  public void changePolicy(String text) {
+    MergePolicy next;
+    try {
+      next = MergePolicy.parse(text);
+    } catch (IllegalArgumentException e) {
+      log.atWarn().setCause(e).log("unreadable merge policy ignored"); // as on every node
+      return;
+    }
+    if (next.version() == state.policy().version() + 1) {
+      in.open().run("save the merge policy", () -> state.changePolicy(next));
+    }
+  }
+
+  @Override
+  public Optional<ColumnGroups> groups(ReplicaRow row) {
+    return ask(rows -> rows.groups(row.image().table()));
+  }
+
+  private interface Question<T> {
+    Optional<T> to(RememberedRows rows) throws SQLException;
+  }
+
+  private <T> Optional<T> ask(Question<T> question) {
+    Optional<RememberedRows> rows = state.remembered();
+    return rows.isEmpty() ? Optional.empty() : in.open().get(READ, () -> question.to(rows.get()));
+  }
+
+  private <T> Optional<T> recall(Question<T> question) {
+    return state.isValid() ? ask(question) : Optional.empty();
+  }
+
+  @Override
+  public void ownApplied(long maxSeq) {
+    covered = Math.max(covered, maxSeq);
+    remembered.clear();
+  }
+
+  private RowKey key(ReplicaRow row) {
+    return ((SqliteRow) row).key();
+  }
+
+  private List<RowImage> shadowed(ReplicaRow row) {
+    List<RowImage> kept = in.open().get(READ, () -> in.kept().hidden().withSeen(key(row)));
+    return kept.isEmpty()
+        ? kept
+        : kept.stream().map(image -> tx.row(image).image().content()).toList();
+  }
+
+  @Override
+  public Optional<RowImage> ordered(ReplicaRow row) {
+    return shadowed(row).stream().findFirst().or(() -> inMemory(row, covered));
+  }
+
+  private Optional<RowImage> inMemory(ReplicaRow row, long maxSeq) {
+    return isUntouched(row) ? recall(rows -> rows.at(row.image(), maxSeq)) : Optional.empty();
+  }
+
+  @Override
+  public Optional<RowImage> seen(ReplicaRow row) {
+    return shadowed(row).stream().skip(1).findFirst().or(() -> inMemory(row, covered));
+  }
+
+  @Override
+  public Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq) {
+    Optional<RowImage> kept = shadowed(row).stream().skip(1).findFirst();
+    if (kept.isEmpty()) {
+      return inMemory(row, Math.max(applied, maxSeq));
+    }
+    return maxSeq <= applied ? kept : recall(rows -> rows.advance(kept.get(), applied, maxSeq));
+  }
+
+  @Override
+  public boolean isUntouched(ReplicaRow row) {
+    return !in.open().get(READ, () -> in.kept().skipped().contains(key(row)))
+        && row.parked().isEmpty()
+        && row.held().isEmpty();
+  }
+
+  @Override
+  public void keepSeen(ReplicaRow row, RowImage seen) {
+    Optional<RowImage> ordered = shadowed(row).stream().findFirst();
+    if (ordered.isPresent() && ordered.get().shape().equals(seen.shape())) {
+      in.open()
+          .run(
+              "remember a shadowed row",
+              () -> in.kept().hidden().addSeen(key(row), ordered.get(), seen.content()));
+    }
+  }
+
+  @Override
+  public boolean remembersSent(ReplicaRow row) {
+    return !hasLostLocalWrites(row)
+        && recall(rows -> Optional.of(rows.hasSent(row.image(), covered))).orElse(false);
+  }
+
+  @Override
+  public boolean mayInsert(ReplicaRow row, boolean seenKnown) {
+    if (hasLostLocalWrites(row)) {
+      return false;
+    }
+    return sendsInsert(row)
+        || recall(rows -> rows.inserts(row.image(), covered, seenKnown))
+            .orElseGet(() -> hasInserts(row));
+  }
+
+  @Override
+  public boolean sendsInsert(ReplicaRow row) {
+    return keeps(MergeRule.INSERT_IN_FLIGHT)
+        && recall(rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false);
+  }
+
+  /**
+   * Whether any insert into the row's table is pending; the change log has no index for its keys.
+   */
+  private boolean hasInserts(ReplicaRow row) {
+    return !(row instanceof TableRow stored)
+        || tablesWithInserts.computeIfAbsent(
+            stored.table().schema().id(),
+            table -> in.open().get("read the change log", () -> hasInserts(table)));
+  }
+
+  private boolean hasInserts(long table) throws SQLException {
+    try (Query query =
+        new Query(
+            in.side().connection(),
+            "SELECT 1 FROM main.__marmot_change_log WHERE seq>?1 AND tbl<0 AND -tbl%?2=?3 LIMIT 1")) {
+      return query.bind(1, covered).bind(2, HookSql.RESENT).bind(3, table).number(0) == 1;
+    }
+  }
+
+  @Override
+  public void forgetLocalWrites(ReplicaRow row) {
+    state.lost().add(row.image().keyHash());
+  }
+
+  @Override
+  public boolean beginRebase(ReplicaRow row) {
+    if (!hasLostLocalWrites(row)
+        && recall(rows -> Optional.of(rows.sendsWhole(row.image(), covered))).orElse(false)) {
+      return false;
+    }
+    state.rebased().add(row.image().keyHash());
+    return true;
+  }
+
+  @Override
+  public boolean hasLostLocalWrites(ReplicaRow row) {
+    return state.lost().contains(row.image().keyHash());
+  }
+
+  @Override
+  public void send(ReplicaRow row) {
+    if (row instanceof TableRow stored && !isCopy()) {
+      in.side().again().addPending(stored.table().schema(), row.image().key(), stored.key());
+    }
+  }
+
+  @Override
+  public boolean hasPendingKeys() {
+    return in.side().again().hasPending() || !in.side().pending().areNone();
+  }
+
+  @Override
+  public void replaceConflict(Conflict conflict) {
+    RowKey key = tx.key(conflict.losing());
+    in.open().run("log a conflict", () -> in.kept().conflicts().replace(key, conflict));
+  }
+
+  @Override
+  public ForeignKeyChecks foreignKeys() {
+    return foreignKeys;
+  }
+
+  @Override
+  public List<RowImage> rememberedColliders(ReplicaRow row) {
+    if (!(row instanceof TableRow stored) || !merges(row.image().table()) || !hasPendingKeys()) {
+      return List.of();
+    }
+    Remembered all =
+        remembered.computeIfAbsent(
+            stored.table().schema().name(), name -> remember(stored.table()));
+    List<RowImage> colliders = new ArrayList<>();
+    for (RowKey other : all.values().candidates(row.image())) {
+      RowImage there = Objects.requireNonNull(all.rows().get(other));
+      if (!other.equals(stored.key())
+          && in.open().judge(READ, () -> stored.table().unique().collide(row.image(), there))) {
+        ReplicaRow collider = tx.row(there);
+        if (collider.pending().isPresent()
+            && collider.hidden().isEmpty()
+            && isUntouched(collider)) {
+          colliders.add(there);
+        }
+      }
+    }
+    return colliders;
+  }
+
+  private Remembered remember(TableWriter table) {
+    Map<RowKey, RowImage> rows = new HashMap<>();
+    for (RowImage row : recall(all -> Optional.of(all.all(covered))).orElse(Map.of()).values()) {
+      if (!row.tombstone() && row.table().equals(table.schema().name())) {
+        rows.put(table.rowKey(row.key()), row);
+      }
+    }
+    return new Remembered(rows, new HiddenValues(table.unique(), rows));
+  }
+}

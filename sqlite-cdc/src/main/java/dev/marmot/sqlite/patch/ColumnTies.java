@@ -1,0 +1,179 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.ddl.model.TableText;
+import dev.marmot.sqlite.schema.DeclaredColumns;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
+import dev.marmot.sqlite.schema.SqlTokens.Token;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What the declaration of a table ties together. All names are in lower case. Immutable.
+ *
+ * @param columns the stored ones outside the key
+ * @param tied the columns of each CHECK and each composite foreign key
+ * @param unique the columns on which UNIQUE indexes depend
+ * @param references the columns of all foreign keys
+ * @param integers the columns with INTEGER affinity
+ */
+public record ColumnTies(
+    TableSchema table,
+    List<String> columns,
+    List<Set<String>> tied,
+    Set<String> unique,
+    Set<String> references,
+    Set<String> integers) {
+  public static ColumnTies read(Connection connection, TableSchema table) throws SQLException {
+    Map<Long, Set<String>> foreignKeys = new TreeMap<>();
+    try (Query query =
+        new Query(connection, "SELECT id,\"from\" FROM pragma_foreign_key_list(?1,'main')")) {
+      query
+          .bind(1, table.name())
+          .forEach(
+              row ->
+                  foreignKeys
+                      .computeIfAbsent(row.number(0), id -> new HashSet<>())
+                      .add(Sql.fold(row.text(1))));
+    }
+    List<Set<String>> tied = new ArrayList<>(foreignKeys.values());
+    tied.addAll(checks(TableText.parse(text(connection, table))));
+    DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
+    List<String> columns = table.columns().stream().map(Sql::fold).toList();
+    return new ColumnTies(
+        table,
+        columns,
+        tied,
+        table.uniqueIndexes().stream()
+            .flatMap(index -> index.columns().stream())
+            .map(Sql::fold)
+            .collect(Collectors.toSet()),
+        foreignKeys.values().stream().flatMap(Set::stream).collect(Collectors.toSet()),
+        columns.stream().filter(declared::isInteger).collect(Collectors.toSet()));
+  }
+
+  /** The table's CREATE statement. */
+  static String text(Connection connection, TableSchema table) throws SQLException {
+    List<String> found = new ArrayList<>(1);
+    try (Query query =
+        new Query(
+            connection, "SELECT sql FROM main.sqlite_schema WHERE type='table' AND name=?1")) {
+      query.bind(1, table.name()).forEach(row -> found.add(row.text(0)));
+    }
+    if (found.isEmpty()) {
+      throw new SQLException("no such table: " + table.name());
+    }
+    return found.get(0);
+  }
+
+  /** A generated column stands for the columns that it is computed from. */
+  private static List<Set<String>> checks(TableText text) {
+    Map<String, Set<String>> inputs = new HashMap<>();
+    for (TableText.Definition column : text.columns()) {
+      namesAfter("AS", column.tokens())
+          .forEach(names -> inputs.putIfAbsent(Sql.fold(column.tokens().get(0).value()), names));
+    }
+    List<Set<String>> checks =
+        Stream.concat(text.columns().stream(), text.constraints().stream())
+            .flatMap(definition -> namesAfter("CHECK", definition.tokens()).stream())
+            .toList();
+    for (Set<String> names : checks) {
+      boolean grown = true;
+      while (grown) {
+        grown =
+            names.addAll(
+                names.stream()
+                    .flatMap(name -> inputs.getOrDefault(name, Set.of()).stream())
+                    .toList());
+      }
+    }
+    return checks;
+  }
+
+  /** The names in each pair of brackets that follows a keyword; those of functions are left out. */
+  private static List<Set<String>> namesAfter(String keyword, List<Token> tokens) {
+    List<Set<String>> found = new ArrayList<>();
+    for (int at = 0; at + 1 < tokens.size(); at++) {
+      if (tokens.get(at).is(keyword) && tokens.get(at + 1).symbol('(')) {
+        Set<String> names = new HashSet<>();
+        int end = SqlTokens.afterBrackets(tokens, at + 1);
+        for (int i = at + 2; i + 1 < end; i++) {
+          if (tokens.get(i).name() && !tokens.get(i + 1).symbol('(')) {
+            names.add(Sql.fold(tokens.get(i).value()));
+          }
+        }
+        found.add(names);
+      }
+    }
+    return found;
+  }
+
+  /** Why a column cannot be a counter; empty if it can. */
+  public Optional<String> whyNoCounter(String column) {
+    if (unique.contains(column) || references.contains(column)) {
+      return Optional.of("a UNIQUE index or a foreign key uses " + column);
+    }
+    return integers.contains(column)
+        ? Optional.empty()
+        : Optional.of(column + " is not declared as an integer");
+  }
+
+  ColumnGroups groups(MergePolicy policy, StoreOptions options) {
+    List<Set<String>> declared =
+        policy.of(PolicyRule.Kind.GROUP, table.name()).stream()
+            .map(rule -> Set.copyOf(rule.columns().isEmpty() ? columns : rule.columns()))
+            .toList();
+    Set<String> counters = new HashSet<>();
+    for (PolicyRule rule : policy.of(PolicyRule.Kind.COUNTER, table.name())) {
+      counters.addAll(rule.columns());
+      columns.stream()
+          .filter(
+              column ->
+                  rule.columns().isEmpty()
+                      && declared.stream().noneMatch(group -> group.contains(column)))
+          .forEach(counters::add);
+    }
+    counters.removeIf(
+        column -> whyNoCounter(column).isPresent() || !options.keeps(MergeRule.DELTAS));
+    List<Set<String>> ties = new ArrayList<>(List.of(unique));
+    ties.addAll(declared);
+    ties.addAll(options.keeps(MergeRule.GROUPS) ? tied : List.of());
+    columns.forEach(column -> ties.add(Set.of(column)));
+    List<Set<Integer>> groups = new ArrayList<>();
+    for (Set<String> tie : ties) {
+      Set<Integer> group = new TreeSet<>(places(tie));
+      group.removeAll(places(counters));
+      List<Set<Integer>> overlapping =
+          groups.stream().filter(other -> !Collections.disjoint(other, group)).toList();
+      groups.removeAll(overlapping);
+      overlapping.forEach(group::addAll);
+      groups.add(group);
+    }
+    return new ColumnGroups(
+        groups.stream().filter(group -> !group.isEmpty()).map(List::copyOf).toList(),
+        places(counters),
+        Set.copyOf(places(unique)),
+        !table.uniqueIndexes().isEmpty());
+  }
+
+  private List<Integer> places(Set<String> names) {
+    return names.stream().map(columns::indexOf).filter(place -> place >= 0).sorted().toList();
+  }
+}

@@ -1,0 +1,77 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The change log and the ordinary tables as one connection sees them under one schema. Confined to
+ * the thread that has the connection, inside its transactions.
+ */
+public final class LogView {
+  private final Connection connection;
+  private final ChangeLog log;
+  private final DatabaseSchema schema;
+  private final Map<Long, TableSchema> byNumber = new HashMap<>();
+  private final Map<String, Long> numbers = new HashMap<>();
+  private final Map<Long, TrackedTable> tracked = new HashMap<>();
+
+  private LogView(Connection connection, ChangeLog log, DatabaseSchema schema) {
+    this.connection = connection;
+    this.log = log;
+    this.schema = schema;
+    for (TableSchema table : schema.tables().values()) {
+      byNumber.put(table.id(), table);
+      numbers.put(table.name(), table.id());
+    }
+  }
+
+  /** The view of a connection now; that is {@code last} unless the schema was read again. */
+  @SuppressWarnings("ReferenceEquality") // each reading prepares the log anew
+  public static LogView of(
+      @Nullable LogView last, Connection connection, ChangeLog log, DatabaseSchema schema) {
+    return last != null && last.log == log ? last : new LogView(connection, log, schema);
+  }
+
+  Connection connection() {
+    return connection;
+  }
+
+  ChangeLog log() {
+    return log;
+  }
+
+  DatabaseSchema schema() {
+    return schema;
+  }
+
+  /** The number under which the log names a table; one that no table has if there is none. */
+  long number(String table) {
+    return numbers.getOrDefault(table, -1L);
+  }
+
+  /**
+   * @param shared the declarations that any connection has met
+   */
+  @Nullable TrackedTable table(long number, Map<TrackedTable.Signature, TrackedTable> shared)
+      throws SQLException {
+    TrackedTable table = tracked.get(number);
+    TableSchema declared = table == null ? byNumber.get(number) : null;
+    if (declared != null) {
+      TrackedTable.Signature signature =
+          new TrackedTable.Signature(declared, ColumnTies.text(connection, declared));
+      table = shared.get(signature);
+      if (table == null) {
+        table = new TrackedTable(ColumnTies.read(connection, declared), schema.encoding());
+        shared.put(signature, table);
+      }
+      tracked.put(number, table);
+    }
+    return table;
+  }
+}

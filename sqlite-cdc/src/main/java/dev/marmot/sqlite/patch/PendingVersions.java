@@ -1,0 +1,218 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.table.RowReader;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link KeyHistory} of each pending key, within a limit of memory. It follows the change log,
+ * and takes before-images from a read snapshot. Guarded by the lock of {@link BeforeImages}.
+ */
+final class PendingVersions {
+  /** A longer tail is not read: few of its keys would fit. */
+  private static final long MOST_LOG_ROWS = 1_000_000;
+
+  private static final int MOST_DECLARATIONS = 20_000;
+
+  private final long mostBytes;
+  private final Map<TrackedTable.Signature, TrackedTable> declarations = new HashMap<>();
+
+  /** By key hash, in the order of their newest change log rows. */
+  private Map<Long, KeyHistory> keys = new LinkedHashMap<>();
+
+  private long bytes;
+  private long scanned;
+  private long applied;
+
+  /** Of the newest capture. Before the first one, an earlier process may have sent anything. */
+  private long captured = Long.MAX_VALUE;
+
+  /** Keys that are pending up to this change log row may have no history. */
+  private long untrackedUpTo;
+
+  /** Where before-images come from. */
+  interface Source {
+    /**
+     * Whether the log's rows from this one on were written after the snapshot, under this
+     * declaration.
+     */
+    boolean precedes(long seq, TrackedTable table) throws SQLException;
+
+    /** The row, or the given tombstone; null if it is not known. */
+    @Nullable RowImage find(TrackedTable table, RowImage key) throws SQLException;
+  }
+
+  PendingVersions(long applied, long mostBytes) {
+    this.mostBytes = mostBytes;
+    this.applied = applied;
+    this.scanned = applied;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  long applied() {
+    return applied;
+  }
+
+  long scanned() {
+    return scanned;
+  }
+
+  Collection<KeyHistory> all() {
+    return keys.values();
+  }
+
+  @Nullable TrackedTable table(LogView view, long number) throws SQLException {
+    if (declarations.size() > MOST_DECLARATIONS) {
+      declarations.clear();
+    }
+    return view.table(number, declarations);
+  }
+
+  /** Null if the key has none. Images of another declaration of the table are dropped. */
+  @SuppressWarnings("ReferenceEquality")
+  @Nullable KeyHistory get(@Nullable TrackedTable table, long keyHash) {
+    KeyHistory history = keys.get(keyHash);
+    if (history != null && table != null && history.table() != table) {
+      change(history, () -> history.declaredAs(table));
+    }
+    return table == null ? null : history;
+  }
+
+  /** Forgets all; the next scan begins at the oldest pending row of the log. */
+  void restart() {
+    keys = new LinkedHashMap<>();
+    bytes = 0;
+    scanned = applied;
+    untrackedUpTo = 0;
+  }
+
+  /** Reads the log up to its newest row. */
+  void scan(LogView view, long newest, MergePolicy policy, Source source) throws SQLException {
+    if (newest - scanned > MOST_LOG_ROWS) {
+      restart();
+      untrackedUpTo = newest;
+    } else if (newest > scanned) {
+      ChangeLog log = view.log();
+      log.tail(
+          scanned,
+          (seq, number, row) -> {
+            TrackedTable table = table(view, number);
+            if (table != null && table.merges(policy)) {
+              List<SqliteValue> key = log.key(row, RowReader.keyArity(table.schema()));
+              ChangeLog.Cause cause = ChangeLog.cause(row);
+              if (!key.contains(SqliteValue.Null.NULL)) {
+                note(
+                    new RowImage(table.shape(), key, List.of(), true, false, table.keyHash(key)),
+                    new Write(table, seq, cause, !cause.inserted() && log.isDelete(row, cause)),
+                    source);
+              }
+            }
+            scanned = seq;
+            return true;
+          });
+    }
+    scanned = Math.max(scanned, newest);
+  }
+
+  private record Write(TrackedTable table, long seq, ChangeLog.Cause cause, boolean delete) {}
+
+  private void note(RowImage key, Write write, Source source) throws SQLException {
+    KeyHistory history = get(write.table(), key.keyHash());
+    KeyHistory next = history == null && bytes < mostBytes ? begin(key, write, source) : history;
+    if (history != null) {
+      keys.remove(key.keyHash());
+      bytes -= history.bytes();
+    }
+    if (next == null) {
+      untrackedUpTo = write.seq();
+      return;
+    }
+    next.logged(write.seq(), write.cause(), write.delete());
+    keys.put(key.keyHash(), next);
+    bytes += next.bytes();
+  }
+
+  private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {
+    if (applied >= untrackedUpTo && source.precedes(write.seq(), write.table())) {
+      return new KeyHistory(
+          write.table(), write.cause().created() ? key : source.find(write.table(), key));
+    }
+    KeyHistory history = new KeyHistory(write.table(), null);
+    if (applied < untrackedUpTo || write.seq() <= captured) {
+      history.sent(captured, 0, null); // earlier writes may be in flight
+    }
+    return history;
+  }
+
+  /** A capture begins after this change log row. */
+  void capturesAfter(long maxSeq) {
+    if (maxSeq < captured) {
+      keys.values().forEach(history -> change(history, () -> history.dropAfter(maxSeq)));
+    }
+    captured = maxSeq;
+  }
+
+  /** It has ended with this one. */
+  void capturedUpTo(long maxSeq) {
+    captured = maxSeq;
+  }
+
+  /**
+   * Beyond the limit, only keys that have a history already keep their images, up to twice the
+   * limit.
+   */
+  void sent(KeyHistory history, RowImage image) {
+    bytes -= history.bytes();
+    history.compact(applied);
+    history.sent(captured, scanned, bytes < 2 * mostBytes ? image : null);
+    bytes += history.bytes();
+  }
+
+  void forget(long keyHash) {
+    KeyHistory history = keys.get(keyHash);
+    if (history != null) {
+      change(history, () -> history.forget(scanned));
+    }
+  }
+
+  void rebased(long keyHash) {
+    KeyHistory history = keys.get(keyHash);
+    if (history != null) {
+      change(history, () -> history.rebased(applied));
+    }
+  }
+
+  private void change(KeyHistory history, Runnable change) {
+    bytes -= history.bytes();
+    change.run();
+    bytes += history.bytes();
+  }
+
+  /** The file has this node's change sets up to this change log row. */
+  void applied(long maxSeq) {
+    applied = maxSeq;
+    scanned = Math.max(scanned, maxSeq);
+    Iterator<KeyHistory> oldestFirst = keys.values().iterator();
+    while (oldestFirst.hasNext()) {
+      KeyHistory history = oldestFirst.next();
+      if (history.newest() > maxSeq) {
+        return;
+      }
+      bytes -= history.bytes();
+      oldestFirst.remove();
+    }
+    keys = new LinkedHashMap<>(); // gives the table of a large map back
+  }
+}

@@ -1,0 +1,79 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The before-images of keys that become pending now: the rows of the long-running read transaction,
+ * and those that Marmot has applied since it began. Guarded by the lock of {@link BeforeImages}.
+ */
+final class PinnedRows implements PendingVersions.Source {
+  private final StoreOptions options;
+  private final PendingVersions versions;
+  private AppliedRows applied = new AppliedRows();
+  private @Nullable SnapshotReader reader;
+  private @Nullable DatabaseSchema schema;
+  private long cookie;
+  private long newestSeq;
+
+  PinnedRows(StoreOptions options, PendingVersions versions) {
+    this.options = options;
+    this.versions = versions;
+  }
+
+  /** A connection has read this schema from the committed file. */
+  void offer(DatabaseSchema read) {
+    schema = read;
+  }
+
+  LogView view(SnapshotReader of, long itsCookie) throws SQLException {
+    return of.view(itsCookie, schema, options);
+  }
+
+  /** The snapshot is this one from now on; it has everything that was applied. */
+  void hold(SnapshotReader next, long itsCookie, long itsNewestSeq) {
+    reader = next;
+    cookie = itsCookie;
+    newestSeq = itsNewestSeq;
+    if (!applied.isEmpty()) {
+      applied = new AppliedRows();
+    }
+  }
+
+  void release() {
+    reader = null;
+    applied = new AppliedRows();
+  }
+
+  void override(AppliedRows rows, long ownSeq) {
+    if (ownSeq > newestSeq) {
+      release(); // it lacks writes whose keys are settled
+    } else if (reader != null && options.keeps(MergeRule.PIN_FOLLOWS_APPLY)) {
+      applied.addAll(rows);
+    }
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality")
+  public boolean precedes(long seq, TrackedTable table) throws SQLException {
+    return reader != null
+        && (seq > newestSeq || !options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE))
+        && versions.table(view(reader, cookie), table.schema().id()) == table;
+  }
+
+  @Override
+  public @Nullable RowImage find(TrackedTable table, RowImage key) throws SQLException {
+    if (reader == null || applied.isUnknown(key.keyHash())) {
+      return null;
+    }
+    RowImage written = applied.get(key.keyHash());
+    if (written != null) {
+      return written.shape().equals(table.shape()) ? written : null;
+    }
+    return reader.find(table, key, options.maxRowBytes());
+  }
+}

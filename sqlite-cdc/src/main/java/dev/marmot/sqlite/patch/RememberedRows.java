@@ -1,0 +1,104 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The applier's questions to the {@link BeforeImages}. Images are in the columns of its schema.
+ * Confined to the applier thread, inside its transactions.
+ */
+public final class RememberedRows {
+  private final BeforeImages images;
+  private final PendingVersions versions;
+  private final LogView view;
+  private final StoreOptions options;
+
+  RememberedRows(
+      BeforeImages images, PendingVersions versions, LogView view, StoreOptions options) {
+    this.images = images;
+    this.versions = versions;
+    this.view = view;
+    this.options = options;
+  }
+
+  private <T> Optional<T> ask(RowImage row, Function<KeyHistory, @Nullable T> question)
+      throws SQLException {
+    return images.locked(
+        () ->
+            Optional.ofNullable(
+                    versions.get(versions.table(view, view.number(row.table())), row.keyHash()))
+                .map(question));
+  }
+
+  /** Empty for a table that is not an ordinary one. */
+  public Optional<ColumnGroups> groups(String table) throws SQLException {
+    return images.locked(
+        () ->
+            Optional.ofNullable(versions.table(view, view.number(table)))
+                .map(it -> it.groups(images.policy(), options)));
+  }
+
+  /**
+   * The row after this node's change sets up to a change log row, if no other node has written it.
+   */
+  public Optional<RowImage> at(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.at(maxSeq)).map(RowImage::content);
+  }
+
+  /** Applies this node's change sets in a range of the change log to a row. */
+  public Optional<RowImage> advance(RowImage row, long after, long upTo) throws SQLException {
+    return upTo <= after
+        ? Optional.of(row)
+        : ask(row, history -> history.advance(row, after, upTo)).map(RowImage::content);
+  }
+
+  /** Whether the row's version in the change set that ends with this change log row is known. */
+  public boolean hasSent(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.hasSent(maxSeq)).orElse(false);
+  }
+
+  /** Whether a whole row is known to be on its way after the change sets up to a change log row. */
+  public boolean sendsWhole(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.sendsWholeAfter(maxSeq)).orElse(false);
+  }
+
+  /** The same for one that may create the row. */
+  public boolean sendsInsert(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.sendsInsertAfter(maxSeq)).orElse(false);
+  }
+
+  /**
+   * Whether the writes after the change sets up to a change log row insert the row; empty if the
+   * key has no history.
+   */
+  public Optional<Boolean> inserts(RowImage row, long maxSeq, boolean seenKnown)
+      throws SQLException {
+    return ask(
+        row,
+        history -> history.reinsertsAfter(maxSeq) || (!seenKnown && history.insertsAfter(maxSeq)));
+  }
+
+  /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */
+  @SuppressWarnings("ReferenceEquality")
+  public Map<Long, RowImage> all(long maxSeq) throws SQLException {
+    return images.locked(
+        () -> {
+          Map<Long, RowImage> rows = new HashMap<>();
+          for (KeyHistory history : versions.all()) {
+            RowImage row = history.newest() > maxSeq ? history.at(maxSeq) : null;
+            if (row != null
+                && versions.table(view, history.table().schema().id()) == history.table()) {
+              rows.put(row.keyHash(), row.content());
+            }
+          }
+          return rows;
+        });
+  }
+}

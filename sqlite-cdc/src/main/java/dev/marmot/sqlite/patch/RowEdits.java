@@ -1,0 +1,132 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.codec.Slicer;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Says of each captured row whether it is an insert, a patch, a whole row or a delete
+ * (docs/internals/merging.md#capture). Confined to one capture.
+ */
+public final class RowEdits {
+  private final PendingVersions versions;
+  private final MergePolicy policy;
+  private final StoreOptions options;
+  private final Shadowed shadowed;
+  private final boolean allowed;
+  private int fallbacks;
+
+  /** Reads what the file keeps under a pending key that another node has written. */
+  public interface Shadowed {
+    /**
+     * The ordered row, then the values on which the local row is based; as far as they are known.
+     */
+    List<RowImage> under(RowImage row) throws SQLException;
+  }
+
+  RowEdits(
+      PendingVersions versions,
+      MergePolicy policy,
+      StoreOptions options,
+      Shadowed shadowed,
+      boolean allowed) {
+    this.versions = versions;
+    this.policy = policy;
+    this.options = options;
+    this.shadowed = shadowed;
+    this.allowed = allowed;
+  }
+
+  int fallbacks() {
+    return fallbacks;
+  }
+
+  /**
+   * @param afterSeq newest change log row of the change sets before
+   */
+  List<RowImage> describe(LogView view, long afterSeq, List<RowImage> rows) throws SQLException {
+    List<RowImage> described = new ArrayList<>(rows.size());
+    TrackedTable table = null;
+    String name = null;
+    for (RowImage row : rows) {
+      if (!row.table().equals(name)) {
+        name = row.table();
+        table = versions.table(view, view.number(name));
+      }
+      if (table == null || !table.merges(policy)) {
+        described.add(row);
+        continue;
+      }
+      KeyHistory history = versions.get(table, row.keyHash());
+      RowImage edited = row;
+      if (allowed && row.resent()) {
+        edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
+      } else if (allowed) {
+        edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
+      }
+      if (history != null) {
+        versions.sent(history, edited);
+      }
+      described.add(edited);
+    }
+    return described;
+  }
+
+  private RowImage describe(RowImage row, KeyHistory history, long afterSeq) throws SQLException {
+    if (history.resendsAfter(afterSeq)) {
+      return row;
+    }
+    if (row.movable()) {
+      return whole(row, true);
+    }
+    boolean reinserted =
+        history.reinsertsAfter(afterSeq) && options.keeps(MergeRule.REINSERT_IS_INSERT);
+    List<RowImage> kept = row.over() ? shadowed.under(row) : List.of();
+    RowImage before = before(row, history, kept, afterSeq);
+    if (before == null) {
+      return whole(
+          row,
+          reinserted
+              || history.insertsAfter(afterSeq)
+              || row.ownership() != RowImage.KeyOwnership.NONE);
+    }
+    boolean over = row.over() && !kept.get(0).sameContent(kept.get(1));
+    boolean patchOver = over && options.keeps(MergeRule.PATCH_SAYS_OVER);
+    if (row.tombstone()) {
+      return before.tombstone()
+          ? row.edited(Edit.of(Edit.Kind.PATCH), patchOver)
+          : row.edited(Edit.DELETE, over);
+    }
+    if (reinserted || before.tombstone()) {
+      return row.edited(Edit.INSERT, over);
+    }
+    RowImage patch =
+        row.edited(
+            history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
+    return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
+  }
+
+  /** The row without the writes that this capture takes; null if it is not known. */
+  private @Nullable RowImage before(
+      RowImage row, KeyHistory history, List<RowImage> kept, long afterSeq) {
+    long upTo = options.keeps(MergeRule.DIFF_AFTER_FLIGHT) ? afterSeq : versions.applied();
+    if (!row.over()) {
+      return history.at(upTo);
+    }
+    return kept.size() == 2 && kept.get(1).shape().equals(row.shape())
+        ? history.advance(kept.get(1), versions.applied(), upTo)
+        : null;
+  }
+
+  private RowImage whole(RowImage row, boolean inserted) {
+    Edit edit = row.tombstone() ? Edit.DELETE : inserted ? Edit.INSERT : Edit.WHOLE;
+    fallbacks += edit.kind() == Edit.Kind.WHOLE ? 1 : 0;
+    return row.edited(edit, row.over());
+  }
+}

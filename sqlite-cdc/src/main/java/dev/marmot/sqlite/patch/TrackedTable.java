@@ -1,0 +1,68 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One declaration of a table. The connections of a store share the object, so a before-image counts
+ * only while its table is still this very one. Guarded by the lock of {@link BeforeImages}.
+ */
+final class TrackedTable {
+  private final TableSchema schema;
+  private final TableShape shape;
+  private final CanonicalKey keys;
+  private final ColumnTies ties;
+  private @Nullable MergePolicy policy;
+  private @Nullable ColumnGroups groups;
+  private boolean merges;
+
+  /** What must be equal for before-images to stay valid. */
+  record Signature(TableSchema schema, String sql) {}
+
+  TrackedTable(ColumnTies ties, String encoding) {
+    this.schema = ties.table();
+    this.shape = schema.shape();
+    this.keys = new CanonicalKey(schema, encoding);
+    this.ties = ties;
+  }
+
+  TableSchema schema() {
+    return schema;
+  }
+
+  TableShape shape() {
+    return shape;
+  }
+
+  long keyHash(List<SqliteValue> key) {
+    return keys.keyHash(keys.encode(key));
+  }
+
+  boolean merges(MergePolicy now) {
+    follow(now);
+    return merges;
+  }
+
+  ColumnGroups groups(MergePolicy now, StoreOptions options) {
+    follow(now);
+    if (groups == null) {
+      groups = ties.groups(now, options);
+    }
+    return groups;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  private void follow(MergePolicy now) {
+    if (policy != now) {
+      policy = now;
+      merges = now.merges(schema.name());
+      groups = null;
+    }
+  }
+}
