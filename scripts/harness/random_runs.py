@@ -54,12 +54,16 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
                       help="terms, fencing and rollback on SQLite files; each must hold one server's history")
     made.add_argument("--keys", action="store_const", const="true",
                       help="three nodes insert into random parent, child and join tables; no row may change its parent")
+    made.add_argument("--merging", action="store_const", const="true",
+                      help="three applications write the same rows; one server is the oracle")
     chosen = made.parse_args()
     tests = ("LongMigrations", "MigrationsTest") if chosen.migrations else ("LongSimulation", "SimulationTest")
     if chosen.single_writer:
         tests = ("LongMigrations", "SingleWriterTest")
     if chosen.primary:
         tests = ("LongMigrations", "PrimaryTermsTest")
+    if chosen.merging:
+        tests = ("LongMigrations", "MergeTrialTest")
     if chosen.keys:
         tests = ("LongMigrations", "ConcurrentInsertsTest")
     _run("simulate", "node/engine", tests, chosen)

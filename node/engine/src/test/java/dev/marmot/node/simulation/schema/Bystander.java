@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -17,8 +18,8 @@ import java.util.stream.Stream;
 /**
  * An application on another node that inserts rows of its own while node 1 migrates. The plain file
  * gets these rows as node 1 has them, so it stays the oracle for all others. Each inserted row must
- * stay, unless node 1's application removed it or it is in the conflict log. Confined to the test's
- * thread.
+ * stay, unless node 1's application removed it or it is in the conflict log, or it is a dead letter
+ * because a concurrent migration has changed a type. Confined to the test's thread.
  */
 final class Bystander {
   private static final long FIRST_ID = 1_000_000;
@@ -97,12 +98,19 @@ final class Bystander {
     return ids;
   }
 
+  static boolean isOwn(RowImage row) {
+    return row.key().get(0) instanceof SqliteValue.Int key && key.value() >= FIRST_ID;
+  }
+
   /** When the cluster is quiet. */
   void check(List<MigratingNode> nodes) throws SQLException {
     Set<String> known = ids(file);
     nodes.stream()
-        .flatMap(node -> node.conflicts().stream())
-        .map(entry -> entry.conflict().losing())
+        .flatMap(
+            node ->
+                Stream.concat(
+                    node.conflicts().stream().map(entry -> entry.conflict().losing()),
+                    node.held().stream()))
         .flatMap(row -> Stream.concat(row.key().stream(), row.values().stream()))
         .forEach(
             value ->

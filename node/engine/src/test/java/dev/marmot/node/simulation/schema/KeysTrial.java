@@ -66,7 +66,8 @@ final class KeysTrial implements AutoCloseable {
                   idle)
               .withoutPowerLosses()
               .without(leftOut)
-              .withKeyBlocks(TablePatterns.of(List.of(Shop.LOCAL)), window));
+              .withKeyBlocks(TablePatterns.of(List.of(Shop.LOCAL)), window)
+              .merging(seed % 4 >= 2));
     }
   }
 

@@ -41,6 +41,8 @@ final class LongMigrations {
           try (KeysTrial trial = new KeysTrial(seed, place, Set.of(), events)) {
             trial.run();
           }
+        } else if (Boolean.getBoolean("merging")) {
+          new MergeTrial(seed, place, events).run(MergeTrial.ROUNDS);
         } else if (Boolean.getBoolean("primary")) {
           new PrimaryTrial(seed, events, Set.of()).run(place);
         } else {

@@ -3,7 +3,9 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.replication.ChunkListener;
+import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.order.ChunkIndex;
@@ -12,13 +14,16 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -26,6 +31,8 @@ import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.keys.KeyPolicy;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SchemaView;
@@ -40,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -142,6 +150,54 @@ final class MigratingNode implements AutoCloseable {
         options -> options.withKeysOf(new KeyOwner(id, Set.of(1, 2, 3))).withExcluded(excluded);
     rules = new ProtocolRules(window, rules.pieceBytes(), rules.chunkBytes(), rules.leftOut());
     return this;
+  }
+
+  /** With the policy of a new cluster, or with that of an upgraded one. */
+  MigratingNode merging(boolean merges) {
+    return merges ? withMerging("", Set.of(), () -> true) : this;
+  }
+
+  /**
+   * As in a new cluster, with these rules added.
+   *
+   * @param upgraded whether all members are known to merge
+   */
+  MigratingNode withMerging(String added, Set<MergeRule> leftOut, BooleanSupplier upgraded) {
+    MergePolicy.MERGE.changed(PolicyRule.parse(added), List.of()).saveAsFirst(file);
+    UnaryOperator<StoreOptions> before = configured;
+    configured = options -> before.apply(options).without(leftOut);
+    sending =
+        sending.withFeatures(feature -> feature != WireFeature.MERGING || upgraded.getAsBoolean());
+    return this;
+  }
+
+  void changePolicy(String added) {
+    MergePolicy next = store().policy().present().changed(PolicyRule.parse(added), List.of());
+    life().origin().propose(Fence.newBuilder().setPolicy(next.text()).build());
+  }
+
+  /** Begins a snapshot whose copy goes on with this process's logs. */
+  Donation donate() {
+    Life now = life();
+    return Donation.open(
+        new Donation.Donor(
+            id,
+            now.applier().state().position(),
+            now.copy(),
+            now.store(),
+            now.chunks(),
+            MAX_ROWS,
+            rules),
+        Donation.Purpose.ANOTHER_NODE);
+  }
+
+  void install(Snapshot snapshot) {
+    guarded(() -> life().applier().install(life().store(), snapshot, false));
+  }
+
+  /** As {@link #apply}, without looking at the schema. */
+  void step() {
+    guarded(() -> life().applier().step());
   }
 
   Applier applier() {
@@ -377,9 +433,9 @@ final class MigratingNode implements AutoCloseable {
     return life().store();
   }
 
-  List<String> held() {
-    List<String> all = new ArrayList<>();
-    life().store().kept().held(0, row -> all.add(row.toString()));
+  List<RowImage> held() {
+    List<RowImage> all = new ArrayList<>();
+    life().store().kept().held(0, row -> all.add(row.held().image()));
     return all;
   }
 

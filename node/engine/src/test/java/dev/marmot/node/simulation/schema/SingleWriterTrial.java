@@ -51,6 +51,7 @@ final class SingleWriterTrial {
   private final int haste;
 
   private final boolean whole;
+  private final boolean merges;
 
   private Optional<Bystander> bystander = Optional.empty();
   private Path firstPath = Path.of("");
@@ -67,6 +68,7 @@ final class SingleWriterTrial {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.events = events;
     this.whole = seed % 2 == 0;
+    this.merges = seed % 5 != 0;
     this.haste = 1 + random.nextInt(4);
     this.leftOut = Set.of(leftOut);
   }
@@ -126,7 +128,8 @@ final class SingleWriterTrial {
                   pace,
                   new RandomApplication(id, file, random, false, line -> {}))
               .withoutPowerLosses()
-              .withKeyBlocks());
+              .withKeyBlocks()
+              .merging(merges));
       if (whole) {
         nodes.get(id - 1).withWholeTransactions();
       }
@@ -281,7 +284,7 @@ final class SingleWriterTrial {
     List<String> content = plain.content();
     for (MigratingNode node : nodes) {
       assertSame(files.get(node.id - 1).content(), content, "node " + node.id);
-      assertThat(node.held()).as("rejected rows on node " + node.id).isEmpty();
+      assertThat(node.held()).as("rejected rows on node " + node.id).allMatch(Bystander::isOwn);
       assertThat(node.application.leftovers()).as("left over on node " + node.id).isEmpty();
     }
     expected.put(

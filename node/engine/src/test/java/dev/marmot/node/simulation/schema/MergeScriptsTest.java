@@ -1,0 +1,213 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.marmot.node.replication.Donation;
+import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.SqliteValue;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Plays {@code merge-rules.txt}, which explains its words. */
+final class MergeScriptsTest {
+  private static final String SCHEMA =
+      """
+      CREATE TABLE user(id INTEGER PRIMARY KEY, password TEXT, login TEXT, low INT, high INT, n INT CHECK(n >= 0), CHECK(low < high));
+      CREATE TABLE tag(id INTEGER PRIMARY KEY, name TEXT UNIQUE, note TEXT);
+      CREATE TABLE post(id INTEGER PRIMARY KEY, title TEXT, slug TEXT UNIQUE);
+      CREATE TABLE comment(id INTEGER PRIMARY KEY, post INT REFERENCES post ON DELETE CASCADE, body TEXT);
+      CREATE TABLE vote(id INTEGER PRIMARY KEY, comment INT NOT NULL REFERENCES comment);
+      CREATE TABLE draft(id INTEGER PRIMARY KEY, post INT REFERENCES post ON DELETE SET NULL, other INT DEFAULT 2 REFERENCES post ON DELETE SET DEFAULT, slug TEXT REFERENCES post(slug));
+      CREATE TABLE link(post INT REFERENCES post, tag INT REFERENCES tag, PRIMARY KEY(post, tag)) WITHOUT ROWID;
+      INSERT INTO user VALUES(1, 'old', 'never', 0, 10, 100), (2, 'old', 'never', 0, 10, 100), (3, 'old', 'never', 0, 10, 100);
+      INSERT INTO tag VALUES(1, 'a', '-');
+      INSERT INTO post VALUES(1, 'first', 'one'), (2, 'second', 'two');
+      """;
+  private static final List<String> TABLES =
+      List.of("user", "tag", "post", "comment", "vote", "draft", "link");
+  private static final Map<String, List<String>> SCRIPTS = read();
+
+  @TempDir Path directory;
+  private final Set<Integer> lagging = new HashSet<>();
+  private @Nullable Donation donation;
+
+  private static Map<String, List<String>> read() {
+    Map<String, List<String>> scripts = new LinkedHashMap<>();
+    try (InputStream in = MergeScriptsTest.class.getResourceAsStream("/merge-rules.txt")) {
+      List<String> lines = new ArrayList<>();
+      for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
+        if (line.startsWith("== ")) {
+          lines = scripts.computeIfAbsent(line.substring(3), name -> new ArrayList<>());
+        } else if (!line.isBlank() && !line.startsWith("#")) {
+          lines.add(line);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return scripts;
+  }
+
+  static Set<String> scripts() {
+    return SCRIPTS.keySet();
+  }
+
+  @ParameterizedTest
+  @MethodSource("scripts")
+  void script_withAllRules_holds(String name) throws Exception {
+    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void rule_leftOut_breaksItsScript(MergeRule rule) {
+    List<String> script =
+        SCRIPTS.entrySet().stream()
+            .filter(it -> List.of(it.getKey().split("[ ,:]+", -1)).contains(rule.name()))
+            .findFirst()
+            .orElseThrow()
+            .getValue();
+
+    assertThatThrownBy(() -> play(script, Set.of(rule))).isInstanceOf(AssertionError.class);
+  }
+
+  private void play(List<String> script, Set<MergeRule> leftOut) throws Exception {
+    try (MergingCluster cluster =
+        new MergingCluster(
+            directory,
+            SCHEMA,
+            new Random(1),
+            node ->
+                node.withWholeTransactions()
+                    .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id)))) {
+      for (String line : script) {
+        play(cluster, line);
+      }
+      cluster.rest();
+      var unused = cluster.converged(TABLES);
+      if (script.contains("feed")) {
+        cluster.checkFeed(TABLES);
+      }
+    } finally {
+      if (donation != null) {
+        donation.close();
+      }
+    }
+  }
+
+  private void play(MergingCluster cluster, String line) throws Exception {
+    String[] words = line.split(" ", 3);
+    switch (words[0]) {
+      case "rest", "feed" -> cluster.rest();
+      case "all" -> {
+        cluster.rest();
+        for (int id = 1; id <= 3; id++) {
+          check(cluster.file(id), words[2]);
+        }
+      }
+      case "conflicts" -> {
+        cluster.rest();
+        assertThat(conflicts(cluster))
+            .as(line)
+            .isEqualTo(line.substring("conflicts =>".length()).strip());
+      }
+      default -> play(cluster, cluster.node(Integer.parseInt(words[0])), words);
+    }
+  }
+
+  private void play(MergingCluster cluster, MigratingNode node, String[] words) throws Exception {
+    switch (words[1]) {
+      case "runs" -> Shop.execute(cluster.file(node.id), words[2]);
+      case "reads" -> check(cluster.file(node.id), words[2]);
+      case "sends" -> cluster.order(node.id);
+      case "proposes" -> cluster.send(node.id);
+      case "applies" -> node.catchUp();
+      case "races" -> race(node, cluster.file(node.id), words[2]);
+      case "stops" -> node.kill();
+      case "starts" -> node.start();
+      case "lags" -> lagging.add(node.id);
+      case "upgrades" -> lagging.remove(node.id);
+      case "declares" -> node.changePolicy(words[2]);
+      case "restores" -> node.store().kept().putBack(node.conflicts().get(0).id());
+      case "donates" -> donation = node.donate();
+      case "installs" -> {
+        try (Donation begun = Objects.requireNonNull(donation)) {
+          donation = null;
+          assertThat(begun.step()).as("the snapshot is complete").isTrue();
+          node.install(begun.seal());
+        }
+      }
+      default -> throw new IllegalArgumentException(words[1]);
+    }
+  }
+
+  /**
+   * Applies on another thread, and commits a statement before that can move the read snapshot: the
+   * test holds the snapshot's monitor meanwhile.
+   */
+  private static void race(MigratingNode node, Connection file, String sql) throws Exception {
+    node.deliver(Integer.MAX_VALUE);
+    long position = node.store().state().position();
+    CompletableFuture<Void> applied;
+    synchronized (Pins.of(node.store())) {
+      applied = CompletableFuture.runAsync(node::step);
+      Awaitility.await()
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> node.store().state().position() > position);
+      Shop.execute(file, sql);
+    }
+    applied.get();
+  }
+
+  private static void check(Connection file, String question) throws SQLException {
+    String[] sides = question.split(" =>", -1);
+    assertThat(
+            Shop.read(file, sides[0]).stream()
+                .map(row -> String.join(" ", row))
+                .collect(Collectors.joining("; ")))
+        .as(question)
+        .isEqualTo(sides[1].strip());
+  }
+
+  /** Of all nodes together, as they exchange them. */
+  private static String conflicts(MergingCluster cluster) {
+    return cluster.nodes.stream()
+        .flatMap(node -> node.conflicts().stream())
+        .map(LoggedConflict::conflict)
+        .map(
+            it ->
+                "%s %s %s%s"
+                    .formatted(
+                        it.reason(),
+                        it.losing().table(),
+                        ((SqliteValue.Int) it.losing().key().get(0)).value(),
+                        it.lostColumns().isEmpty() ? "" : " " + it.lostColumns()))
+        .distinct()
+        .sorted()
+        .collect(Collectors.joining("; "));
+  }
+}

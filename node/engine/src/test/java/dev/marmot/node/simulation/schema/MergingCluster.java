@@ -1,0 +1,164 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.feed.Replay;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.function.UnaryOperator;
+
+/**
+ * Three nodes on SQLite files whose tables merge, each with its application's connection. Confined
+ * to the test's thread.
+ */
+final class MergingCluster implements AutoCloseable {
+  private static final int CALM_ROUNDS = 100;
+
+  final SharedLogs logs = new SharedLogs();
+  final List<MigratingNode> nodes = new ArrayList<>();
+  private final List<Connection> files = new ArrayList<>();
+  private final Random random;
+  private final Path place;
+  private final String schema;
+  private long now;
+
+  /**
+   * @param configure gives a node its options
+   */
+  MergingCluster(Path place, String schema, Random random, UnaryOperator<MigratingNode> configure)
+      throws SQLException {
+    this.random = random;
+    this.place = place;
+    this.schema = schema;
+    InstantSource clock = new MigrationsTrial.QuickClock();
+    SchemaPace pace = new SchemaPace(Duration.ofMillis(25), Duration.ofHours(1));
+    for (int id = 1; id <= 3; id++) {
+      Path file = place.resolve("n" + id + ".db");
+      RandomApplication idle = new RandomApplication(id, file, random, false, line -> {});
+      files.add(open(file));
+      Shop.execute(file(id), schema);
+      nodes.add(
+          configure.apply(
+              new MigratingNode(id, file, logs, clock, pace, idle).withoutPowerLosses()));
+    }
+    nodes.forEach(MigratingNode::start);
+    rest();
+  }
+
+  private static Connection open(Path file) throws SQLException {
+    return DriverManager.getConnection("jdbc:sqlite:" + file + "?synchronous=OFF&foreign_keys=ON");
+  }
+
+  MigratingNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  Connection file(int id) {
+    return files.get(id - 1);
+  }
+
+  /** Captures and proposes. */
+  void send(int id) {
+    now += 200;
+    node(id).send(now);
+  }
+
+  /** The same, until all of it is committed. */
+  void order(int id) {
+    for (int i = 0; i < 4; i++) {
+      send(id);
+      logs.commitAll(random);
+    }
+  }
+
+  /** Replicates until all nodes are up and quiet. */
+  void rest() {
+    for (int round = 0; round < CALM_ROUNDS; round++) {
+      for (MigratingNode node : nodes) {
+        if (!node.isUp()) {
+          node.start();
+        }
+        node.killAt(0);
+        order(node.id);
+      }
+      nodes.forEach(MigratingNode::catchUp);
+      if (nodes.stream().allMatch(MigratingNode::isQuiet)
+          && nodes.stream().noneMatch(node -> node.compare(nodes))) {
+        return;
+      }
+    }
+    throw new AssertionError("not quiet: " + nodes.stream().map(MigratingNode::describe).toList());
+  }
+
+  /**
+   * All rows of these tables; they must be the same on all nodes, with nothing left beside them.
+   */
+  List<List<String>> converged(List<String> tables) throws SQLException {
+    List<List<String>> first = rows(file(1), tables);
+    for (MigratingNode node : nodes) {
+      assertThat(rows(file(node.id), tables)).as("node %d", node.id).isEqualTo(first);
+      for (String kept : List.of("hidden", "skipped", "parked", "held")) {
+        assertThat(Shop.read(file(node.id), "SELECT tbl, hex(k) FROM __marmot_" + kept))
+            .as("%s on node %d", kept, node.id)
+            .isEmpty();
+      }
+    }
+    return first;
+  }
+
+  private static List<List<String>> rows(Connection file, List<String> tables) throws SQLException {
+    List<List<String>> rows = new ArrayList<>();
+    for (String table : tables) {
+      rows.addAll(Shop.read(file, "SELECT '%1$s', * FROM %1$s ORDER BY 2, 3".formatted(table)));
+    }
+    return rows;
+  }
+
+  /** The feed's mirror, and a restore from its pieces, have the merged rows. */
+  void checkFeed(List<String> tables) throws SQLException, IOException {
+    Path first = place.resolve("first.db");
+    try (Connection file = open(first)) {
+      Shop.execute(file, schema);
+    }
+    Path restored = FeedCheck.snapshotOf(first);
+    Path mirror = Files.copy(restored, place.resolve("mirror.db"));
+    try (Replay replay = new Replay(restored, TablePatterns.NONE)) {
+      new FeedCheck(place, logs).follow(mirror, () -> false).forEach(replay::apply);
+    }
+    for (Path copy : List.of(mirror, restored)) {
+      try (Connection file = open(copy)) {
+        assertThat(rows(file, tables))
+            .as("%s", copy.getFileName())
+            .isEqualTo(rows(file(1), tables));
+      }
+    }
+  }
+
+  @Override
+  public void close() throws SQLException {
+    for (MigratingNode node : nodes) {
+      node.close();
+      file(node.id).close();
+    }
+  }
+
+  /** A file's rows, and how many it keeps beside them. */
+  String describe(int id, List<String> tables) throws SQLException {
+    return rows(file(id), tables)
+        + " shadowed, skipped, deferred: "
+        + Shop.read(
+            file(id),
+            "SELECT (SELECT count(*) FROM __marmot_hidden), (SELECT count(*) FROM __marmot_skipped), (SELECT count(*) FROM __marmot_parked)");
+  }
+}

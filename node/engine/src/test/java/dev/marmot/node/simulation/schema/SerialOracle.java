@@ -1,0 +1,181 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.replication.ChunkListener;
+import dev.marmot.node.replication.apply.Plan;
+import dev.marmot.node.replication.apply.Planner;
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Executes the statements of all applications on one plain table model, in the order in which the
+ * order log has accepted their change sets. It knows statements, not images. Confined to the test's
+ * thread.
+ */
+final class SerialOracle {
+  /** A row, by its table and key. */
+  record Key(String table, long id) {}
+
+  enum Verb {
+    INSERT,
+    UPDATE,
+    DELETE
+  }
+
+  /**
+   * @param seq of the change log after it
+   * @param life tells the rows apart that have had the key
+   * @param values that it sets; it adds that of {@code n} in an update
+   */
+  record Write(long seq, Key key, Verb verb, long life, Map<String, Long> values) {}
+
+  private final List<Deque<Write>> unordered =
+      List.of(new ArrayDeque<>(), new ArrayDeque<>(), new ArrayDeque<>());
+  private final Map<Key, Map<String, Long>> rows = new HashMap<>();
+
+  /** Keys whose result may differ, because they were sent as whole rows. */
+  final Set<Key> exempt = new HashSet<>();
+
+  private final SharedLogs.Copy copy;
+  private final ChunkIndex chunks;
+  private final Map<String, Integer> events;
+  private final List<String> trace;
+  private ReplicaState state = new ReplicaState(0, -1, 0, 0, Map.of(), Map.of(), 0);
+
+  SerialOracle(SharedLogs logs, Map<String, Integer> events, List<String> trace) {
+    this.trace = trace;
+    this.copy = logs.new Copy();
+    this.chunks = new ChunkIndex(() -> state, ProtocolRules.ALL);
+    this.events = events;
+  }
+
+  void wrote(int node, Write write) {
+    unordered.get(node - 1).add(write);
+  }
+
+  /** The rows that one server would have. */
+  Map<Key, Map<String, Long>> rows() {
+    return rows;
+  }
+
+  /** Follows the order log to its end. */
+  void catchUp() {
+    copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));
+    Planner planner = new Planner(copy, chunks, ProtocolRules.ALL);
+    for (Optional<Plan> plan = planner.next(state, 1_000);
+        plan.isPresent();
+        plan = planner.next(state, 1_000)) {
+      plan.get().entries().forEach(this::follow);
+    }
+    assertThat(unordered).as("statements that no change set covers").allMatch(Deque::isEmpty);
+  }
+
+  private void follow(Plan.Entry entry) {
+    Map<Integer, ReplicaState.LastApplied> last = new HashMap<>(state.last());
+    Map<Integer, Long> epochs = new HashMap<>(state.minEpoch());
+    for (Plan.Action action : entry.actions()) {
+      List<ChangeSet> sets = new ArrayList<>();
+      if (action instanceof Plan.Action.OpenEpoch open) {
+        epochs.put(open.origin(), open.epoch());
+      } else if (action instanceof Plan.Action.Apply apply) {
+        sets.add(apply.changes());
+      } else if (action instanceof Plan.Action.Fire fire) {
+        sets.add(fire.changes());
+      } else if (action instanceof Plan.Action.ApplyParts parts) {
+        parts.parts().forEach(part -> sets.add(part.get()));
+      }
+      for (ChangeSet changes : sets) {
+        trace.add(
+            "%d: n%d, base %d, to %d: %s"
+                .formatted(
+                    entry.index(),
+                    changes.origin(),
+                    changes.base(),
+                    changes.maxSeq(),
+                    changes.rows().stream().map(SerialOracle::describe).toList()));
+        last.put(changes.origin(), changes.applied());
+        execute(changes);
+      }
+    }
+    state = new ReplicaState(entry.term(), entry.index(), 0, 0, last, epochs, 0);
+  }
+
+  private void execute(ChangeSet changes) {
+    Deque<Write> waiting = unordered.get(changes.origin() - 1);
+    List<Write> covered = new ArrayList<>();
+    while (!waiting.isEmpty() && waiting.getFirst().seq() <= changes.maxSeq()) {
+      covered.add(waiting.removeFirst());
+    }
+    Set<Long> deleted =
+        covered.stream()
+            .filter(it -> it.verb() == Verb.DELETE)
+            .map(Write::life)
+            .collect(Collectors.toSet());
+    Set<Key> inserted =
+        covered.stream()
+            .filter(it -> it.verb() == Verb.INSERT)
+            .map(Write::key)
+            .collect(Collectors.toSet());
+    for (RowImage row : changes.rows()) {
+      Key key = new Key(row.table(), row.rowid().orElseThrow());
+      Edit.Kind kind = row.edit().kind();
+      events.merge("rows sent as " + (row.edit().isPatch() ? "PATCH" : kind), 1, Integer::sum);
+      if (kind == Edit.Kind.NONE
+          || kind == Edit.Kind.WHOLE
+          || (kind == Edit.Kind.INSERT && !inserted.contains(key))
+          || (kind == Edit.Kind.DELETE
+              && (inserted.contains(key) || (row.inserted() && row.over())))) {
+        exempt.add(key);
+      }
+    }
+    covered.forEach(write -> execute(write, deleted));
+  }
+
+  /** A statement concerns the row that its application saw, not a later one under the same key. */
+  private void execute(Write write, Set<Long> deleted) {
+    Map<String, Long> row = rows.get(write.key());
+    boolean same = row != null && Long.valueOf(write.life()).equals(row.get("life"));
+    if (write.verb() == Verb.INSERT && !deleted.contains(write.life())) {
+      rows.put(write.key(), new TreeMap<>(write.values()));
+    } else if (write.verb() == Verb.DELETE && same) {
+      rows.remove(write.key());
+    } else if (write.verb() == Verb.UPDATE && row != null && same) {
+      write
+          .values()
+          .forEach(
+              (column, value) ->
+                  row.merge(column, value, (old, now) -> column.equals("n") ? old + now : now));
+    }
+  }
+
+  static String describe(RowImage row) {
+    return "%s %s %d %s%s%s%s"
+        .formatted(
+            row.edit().kind(),
+            row.table(),
+            row.rowid().orElse(0),
+            row.values(),
+            row.edit().former().stream()
+                .map(it -> " @" + it.column() + "=" + it.value())
+                .collect(Collectors.joining()),
+            row.over() ? " over" : "",
+            row.resent() ? " resent" : "")
+        .replaceAll("Int\\[value=(-?\\d+)]", "$1");
+  }
+}
