@@ -1,39 +1,70 @@
 package dev.marmot.sqlite;
 
 /**
- * The rules of docs/internals/merging.md, which gives the reason for each. Only the simulation
- * leaves one out, to show that it then finds a violation.
+ * The rules of merging (docs/internals/merging.md), each with what goes wrong without it. Only the
+ * simulation leaves one out, to show that it then finds a violation.
  */
 public enum MergeRule {
+  /** A patch that follows its origin's own would undo another node's write before both. */
   ALWAYS_PATCH,
+  /** Columns of two nodes would together violate a CHECK. */
   GROUPS,
+  /** Of two concurrent increments, one would be lost. */
   DELTAS,
+  /** A column that a patch overwrites would be in no conflict log. */
   CONFLICT_BY_VALUE,
+  /** An update without a before-image would revive a deleted row. */
   DELETE_WINS,
+  /** An update would change another row that has got the key meanwhile. */
   SAME_ROW_ONLY,
+  /** The same where that row was sent whole, by a node that did not merge yet. */
   UNEDITED_REPLACES,
+  /** An origin's own patch would hide another node's write from its later delete, unlogged. */
   LOOK_PAST_PATCHES,
+  /** The outdated unique value in an after-image would displace the row that has it now. */
   ONLY_CLAIMS_DISPLACE,
+  /** A displaced row would stay away although its origin has given it a free unique value. */
   CLAIM_RESTORES,
+  /** The before-image would already have the write, and the patch would be empty. */
   PIN_BEFORE_FIRST_WRITE,
+  /** Another node's increment that was just applied would be sent again as a local one. */
   PIN_FOLLOWS_APPLY,
+  /** An increment in flight would be in the next patch, too. */
   DIFF_AFTER_FLIGHT,
+  /** A new row under the key of a deleted one would merge with updates of the old row. */
   REINSERT_IS_INSERT,
+  /** A value that the local write had kept out of the file would be overwritten unlogged. */
   PATCH_SAYS_OVER,
+  /** After a restart the origin could not apply its own patch. */
   ORDERED_IS_DURABLE,
+  /** A row that is written without a pause would never show other nodes' writes. */
   REBASE,
+  /** Several nodes would each bring back an increment that their whole rows have replaced. */
   WHOLE_IN_FLIGHT,
+  /** A row that the node's own insert replaces would come back as a patch. */
   INSERT_IN_FLIGHT,
+  /** Pending updates would keep a deleted row alive. */
   END_LOST_UPDATES,
+  /** No other node knows these updates, so they would vanish. */
   LOG_LOST_UPDATES,
+  /** The origin would apply its patch to a row that all others have displaced. */
   BEFORE_IMAGES_ARE_DISPLACED,
+  /** After a restart, local writes would overwrite everything that came meanwhile. */
   PATCHES_TEACH,
+  /** The same where the patches are concurrent, and so do not tell the before-image. */
   MERGE_BY_VALUE,
+  /** An origin that cannot apply its own patch would differ from the others for good. */
   UNKNOWN_GOES_WHOLE,
+  /** Pending rows would overwrite what a snapshot brings. */
   INSTALL_REBASES,
+  /** A snapshot could not apply patches under the keys that are pending at its donor. */
   DONOR_KEEPS_BEFORE_IMAGES,
+  /** Children would outlive a concurrent delete of their parent. */
   REPAIR,
+  /** Orphans that the application has made on purpose would be deleted. */
   REPAIR_ONLY_CONCURRENT,
+  /** Of two nodes that create one tag, the first would lose its links. */
   FOLLOW_SURVIVOR,
+  /** Orphans would stay where a snapshot brings the concurrent write. */
   INSTALL_REPAIRS
 }

@@ -145,6 +145,10 @@ final class KeyHistory {
 
   /** Applies the change sets in a range of the change log to a row. */
   @Nullable RowImage advance(RowImage row, long after, long upTo) {
+    if (upTo > after
+        && sent.stream().anyMatch(version -> version.upTo() == 0 && version.maxSeq() > after)) {
+      return null; // it stands for any change sets up to there
+    }
     RowImage result = row;
     for (Sent version :
         sent.subList(lastIndex(after) + 1, Math.max(lastIndex(after), lastIndex(upTo)) + 1)) {

@@ -99,7 +99,10 @@ final class Collisions {
     if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated && claims) {
       row.hiddenColliders().forEach(hidden -> displaceHidden(hidden, row.image()));
       tx.merging()
-          .filter(target -> !own && target.keeps(MergeRule.BEFORE_IMAGES_ARE_DISPLACED))
+          .filter(
+              target ->
+                  (!own || window.hasUnseen(changes))
+                      && target.keeps(MergeRule.BEFORE_IMAGES_ARE_DISPLACED))
           .ifPresent(
               target ->
                   target

@@ -37,6 +37,12 @@ final class ForeignKeyRepair {
   private final List<RowImage> removed = new ArrayList<>();
   private final List<RowImage> written = new ArrayList<>();
 
+  /**
+   * Children under the new keys that a repair has given them; their other parents may be missing,
+   * too.
+   */
+  private final List<RowImage> moved = new ArrayList<>();
+
   /** Key hashes of removed rows whose children are all concurrent with the removal. */
   private final Set<Long> contested = new HashSet<>();
 
@@ -99,7 +105,13 @@ final class ForeignKeyRepair {
         }
       }
     }
-    while (!removed.isEmpty()) {
+    while (!removed.isEmpty() || !moved.isEmpty()) {
+      if (!moved.isEmpty()) {
+        checks.missingParentsOf(moved.remove(moved.size() - 1)).stream()
+            .filter(orphan -> wasRemoved(orphan.parent()))
+            .forEach(this::repair);
+        continue;
+      }
       List<Orphan> orphans = checks.childrenOf(List.copyOf(removed));
       removed.clear();
       for (Orphan orphan : orphans) {
@@ -110,6 +122,10 @@ final class ForeignKeyRepair {
         }
       }
     }
+  }
+
+  private boolean wasRemoved(RowImage parent) {
+    return tx.row(parent).pending().isPresent() || window.lastWriter(parent.keyHash()) != null;
   }
 
   private boolean isPending(RowImage row) {
@@ -224,6 +240,7 @@ final class ForeignKeyRepair {
       }
       if (moves) {
         delete(child, false);
+        moved.add(there.image());
       }
       makePending(there);
       return there.write() instanceof WriteResult.Stored;

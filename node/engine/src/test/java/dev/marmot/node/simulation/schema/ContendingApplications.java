@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class ContendingApplications {
   static final List<String> TABLES = List.of("account", "tag", "child");
 
+  /** With a join table, whose rows are not traced. */
+  static final List<String> ALL_TABLES = List.of("account", "tag", "child", "link");
+
   private static final int MOST_INCREMENTS = 30;
 
   /** Has a bit where two increments of the same power would meet. */
@@ -52,6 +55,7 @@ final class ContendingApplications {
         CREATE TABLE account(%1$s, CHECK(b + c > 0));
         CREATE TABLE tag(%1$s, name INT UNIQUE, CHECK(b + c > 0));
         CREATE TABLE child(%1$s, tag INT REFERENCES tag ON DELETE %2$s, CHECK(b + c > 0));
+        CREATE TABLE link(child INT REFERENCES child ON DELETE CASCADE, tag INT REFERENCES tag ON DELETE CASCADE, PRIMARY KEY(child, tag));
         """
         .formatted(common, onDelete);
   }
@@ -136,6 +140,15 @@ final class ContendingApplications {
     }
   }
 
+  /** Links two rows, if both exist. */
+  void link(int node, Connection file) throws SQLException {
+    String sql =
+        "INSERT OR IGNORE INTO link SELECT child.id, tag.id FROM child, tag WHERE child.id=%d AND tag.id=%d"
+            .formatted(1 + random.nextInt(3), 1 + random.nextInt(3));
+    trace.add("n" + node + ": " + sql);
+    Shop.execute(file, sql);
+  }
+
   /** Returns whether the row exists now. */
   private boolean note(Connection file, SerialOracle.Key key, @Nullable Map<String, Long> old)
       throws SQLException {
@@ -148,14 +161,14 @@ final class ContendingApplications {
     return now != null;
   }
 
-  private static String link(SerialOracle.Key key) {
+  private static String constrained(SerialOracle.Key key) {
     return key.table().equals("tag") ? "name" : key.table().equals("child") ? "tag" : "";
   }
 
   private String insert(SerialOracle.Key key, Map<String, Long> values) {
     List.of("life", "a", "b", "c").forEach(column -> values.put(column, ++fresh));
     values.put("n", 0L);
-    String link = link(key);
+    String link = constrained(key);
     return "INSERT INTO %s(id,%s%s) VALUES(%d,%s%s)"
         .formatted(
             key.table(),
@@ -168,7 +181,8 @@ final class ContendingApplications {
 
   private String update(SerialOracle.Key key, Map<String, Long> old, Map<String, Long> values) {
     String column =
-        List.of("a", "b", "c", "n", "n", "n", link(key), link(key)).get(random.nextInt(8));
+        List.of("a", "b", "c", "n", "n", "n", constrained(key), constrained(key))
+            .get(random.nextInt(8));
     int power = column.equals("n") ? increments.merge(old.get("life"), 1, Integer::sum) - 1 : 0;
     column = column.isEmpty() || power >= MOST_INCREMENTS ? "a" : column;
     String value = String.valueOf(1 + random.nextInt(3));

@@ -81,7 +81,7 @@ final class MergeTrial {
       for (int round = 0; round < rounds; round++) {
         round();
       }
-      cluster.checkFeed(ContendingApplications.TABLES);
+      cluster.checkFeed(ContendingApplications.ALL_TABLES);
     } catch (Exception | AssertionError e) {
       throw new AssertionError(e + "\n" + String.join("\n", trace), e);
     } finally {
@@ -129,7 +129,7 @@ final class MergeTrial {
   /** With {@code -Dtrace=true}, the trace has each file's rows where they have changed. */
   private void show(MigratingNode node) throws SQLException {
     if (Boolean.getBoolean("trace")) {
-      String rows = cluster.describe(node.id, ContendingApplications.TABLES);
+      String rows = cluster.describe(node.id, ContendingApplications.ALL_TABLES);
       if (!rows.equals(shown[node.id])) {
         note(node, "has " + rows);
       }
@@ -139,7 +139,9 @@ final class MergeTrial {
 
   private void step(MigratingNode node) throws SQLException {
     int choice = random.nextInt(200);
-    if (choice < 50) {
+    if (choice < 8 && keys.stream().anyMatch(key -> key.table().equals("child"))) {
+      applications.link(node.id, cluster.file(node.id));
+    } else if (choice < 50) {
       for (int i = random.nextInt(3) / 2; i >= 0; i--) {
         applications.write(
             node.id, cluster.file(node.id), keys.get(random.nextInt(keys.size())), deletes);
@@ -236,12 +238,13 @@ final class MergeTrial {
     if (mixed) {
       // Whole rows leave orphans.
       Shop.execute(
-          cluster.file(1), "UPDATE child SET tag=NULL WHERE tag NOT IN (SELECT id FROM tag)");
+          cluster.file(1),
+          "UPDATE child SET tag=NULL WHERE tag NOT IN (SELECT id FROM tag); DELETE FROM link WHERE rowid IN (SELECT rowid FROM pragma_foreign_key_check('link'))");
       cluster.rest();
     }
     oracle.catchUp();
     readConflicts();
-    var unused = cluster.converged(ContendingApplications.TABLES);
+    var unused = cluster.converged(ContendingApplications.ALL_TABLES);
     Map<SerialOracle.Key, Map<String, Long>> rows = new HashMap<>();
     for (String table : ContendingApplications.TABLES) {
       rows.putAll(ContendingApplications.read(cluster.file(1), table, "1"));
@@ -310,7 +313,9 @@ final class MergeTrial {
   private void read(Conflict conflict) {
     RowImage image = conflict.losing();
     events.merge("conflict entries " + conflict.reason(), 1, Integer::sum);
-    if (conflict.reason() == Conflict.Reason.SCHEMA || image.tombstone()) {
+    if (conflict.reason() == Conflict.Reason.SCHEMA
+        || image.tombstone()
+        || image.values().isEmpty()) {
       return;
     }
     Map<String, Long> row = new HashMap<>();
@@ -323,7 +328,7 @@ final class MergeTrial {
     boolean eitherMayWin =
         keyBlocks
             && conflict.reason() == Conflict.Reason.INSERTED_TWICE
-            && image.table().equals("tag");
+            && !image.table().equals("account");
     if (eitherMayWin
         || conflict.reason() == Conflict.Reason.DISPLACED
         || conflict.reason() == Conflict.Reason.ORPHANED) {

@@ -133,7 +133,7 @@ final class SerialOracle {
             .map(Write::key)
             .collect(Collectors.toSet());
     for (RowImage row : changes.rows()) {
-      Key key = new Key(row.table(), row.rowid().orElseThrow());
+      Key key = new Key(row.table(), row.rowid().orElse(0));
       Edit.Kind kind = row.edit().kind();
       events.merge("rows sent as " + (row.edit().isPatch() ? "PATCH" : kind), 1, Integer::sum);
       if (kind == Edit.Kind.NONE
@@ -165,11 +165,11 @@ final class SerialOracle {
   }
 
   static String describe(RowImage row) {
-    return "%s %s %d %s%s%s%s"
+    return "%s %s %s %s%s%s%s"
         .formatted(
             row.edit().kind(),
             row.table(),
-            row.rowid().orElse(0),
+            row.key(),
             row.values(),
             row.edit().former().stream()
                 .map(it -> " @" + it.column() + "=" + it.value())
