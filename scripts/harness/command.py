@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from typing import Collection
 
 from .node import LAUNCHER
 
@@ -37,6 +38,15 @@ def folder(kept, task):
         sys.exit(f"cannot {task}: {e}; files and logs: {home}")
     if not kept:
         shutil.rmtree(home)
+
+
+def scenarios(made: argparse.ArgumentParser, names: list[str], known: Collection[str], kept: str | None) -> list[str]:
+    """The scenarios to run, all if none is named. Exits if one is unknown, or the folder of --dir has files."""
+    if unknown := [name for name in names if name not in known]:
+        made.error(f"cannot check {', '.join(unknown)}: choose from {', '.join(known)}")
+    if kept and os.path.isdir(kept) and os.listdir(kept):
+        made.error(f"{kept} is not empty, and the scenarios need new clusters: choose another --dir")
+    return list(dict.fromkeys(names or known))
 
 
 def expect(what, answer, wanted):

@@ -59,13 +59,10 @@ def main() -> None:
     """scripts/check-keys."""
     parser = options()
     chosen = parser.parse_intermixed_args()
-    if unknown := [name for name in chosen.names if name not in SCENARIOS]:
-        parser.error(f"cannot check {', '.join(unknown)}: choose from {', '.join(SCENARIOS)}")
+    names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)
     with command.folder(chosen.dir, "check") as home:
-        if any(Path(home).iterdir()):
-            parser.error(f"{home} is not empty, and the scenarios need new clusters: choose another --dir")
         print(f"{'scenario':<12}{'rows':>8}{'renumbered':>12}{'seconds':>9}  result", flush=True)
-        failed = [name for name in dict.fromkeys(chosen.names or SCENARIOS)
+        failed = [name for name in names
                   if not check(name, Trial(Path(home, name), chosen.packages.resolve(), chosen.first_port))]
         if failed:
             sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")

@@ -4,13 +4,13 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, disk, distance, feed, join, large, pause, pure, restore, scale, schema, search, speed,
-               sweeps, tables, unchanged)
+from . import (answers, busy, disk, distance, feed, join, large, merging, pause, pure, restore, scale, schema, search,
+               speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
-                "search": search}
+                "search": search, "merging": merging}
 
 
 def measurement(name):
@@ -39,6 +39,7 @@ Measures clusters on this machine and prints the figures with their targets.
   pause  the leader of a log is killed, hangs, loses its network, or its power: how long replication stands still
          (Linux; as root, since it makes a network of its own)
   schema a table of a million rows is changed on one node: how long do applications of the others wait
+  merging inserts, updates and latency of a new cluster, as ratios to the build of --against
   unchanged what `--replicate-schema on` costs while nobody migrates
   busy   an application that reads first and writes later in its transactions: how many fail
   answers how long status, metrics and the stream take while a node replicates at full speed
@@ -54,18 +55,18 @@ Measures clusters on this machine and prints the figures with their targets.
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("what", nargs="*", type=measurement, metavar="MEASUREMENT", help="one or more of those above")
-    made.add_argument("--rows", type=int, default=100_000, help="speed: rows of a bulk load (%(default)s)")
-    made.add_argument("--commits", type=int, default=300, help="speed: one-row commits (%(default)s)")
+    made.add_argument("--rows", type=int, default=100_000, help="speed, merging: rows of a bulk load (%(default)s)")
+    made.add_argument("--commits", type=int, default=300, help="speed, merging: one-row commits (%(default)s)")
     made.add_argument("--large-rows", type=int, default=1_000_000, help="large: rows of the transaction (%(default)s)")
     made.add_argument("--schema-rows", type=int, default=1_000_000, help="schema: rows of the table (%(default)s)")
     made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
                       help=f"schema: leave out one of {', '.join(schema.CHANGES)}")
     made.add_argument("--against", type=existing_file, metavar="JAR",
-                      help=f"schema: run {', '.join(schema.COMPARED)} with this build too, and print the ratios")
+                      help=f"merging; schema ({', '.join(schema.COMPARED)}): run this build too, and print the ratios")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,
-                      help="pause: how often each leader falls silent; schema --against: runs of each build"
+                      help="pause: how often each leader falls silent; --against: runs of each build"
                            " (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
@@ -75,8 +76,10 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)
     options.what = options.what or [speed]
-    if options.against and (schema not in options.what or options.rounds < 1):
-        made.error("--against needs the measurement schema and at least one round")
+    if options.against and (not {schema, merging} & set(options.what) or options.rounds < 1):
+        made.error("--against needs the measurement schema or merging, and at least one round")
+    if merging in options.what and not options.against:
+        made.error("merging needs --against")
     if "ADD COLUMN" in options.without and "a rebuild" not in options.without and options.against:
         made.error("the rebuild needs ADD COLUMN: leave out both or neither")
     return options

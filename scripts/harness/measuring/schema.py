@@ -65,7 +65,7 @@ def run(home, options):
         _measure(home, LAUNCHER, names, options.schema_rows)
 
 
-def _launcher_of(jar: str, folder: str) -> str:
+def launcher_of(jar: str, folder: str) -> str:
     """Lays a jar out as a package does, so that both builds start with the same launcher and JVM options."""
     for part in ("bin", "lib"):
         os.makedirs(os.path.join(folder, part))
@@ -77,7 +77,7 @@ def _launcher_of(jar: str, folder: str) -> str:
 
 def _compare(home: str, names: list[str], options: argparse.Namespace) -> None:
     """Measures both builds in alternating order, and prints the ratios of the medians."""
-    launchers = {"this": LAUNCHER, "other": _launcher_of(options.against, os.path.join(home, "package"))}
+    launchers = {"this": LAUNCHER, "other": launcher_of(options.against, os.path.join(home, "package"))}
     runs: dict[str, list[dict[str, Seconds]]] = {build: [] for build in launchers}
     for number in range(options.rounds):
         for build in sorted(launchers, reverse=number % 2 == 1):

@@ -1,0 +1,64 @@
+"""The command scripts/check-merging."""
+import argparse
+import sqlite3
+import sys
+import time
+from pathlib import Path
+from typing import Callable
+
+from .. import command, network
+from ..migrating.single_writer import print_problems
+from . import counters, memory, parents, passwords
+from .trial import Outcome, Trial
+
+SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
+    "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents,
+    "django": passwords.django, "memory": memory.partition}
+
+
+def check(name: str, trial: Trial) -> bool:
+    """Runs one scenario and prints its row; whether it passed."""
+    begun = time.monotonic()
+    try:
+        with trial:
+            outcome = SCENARIOS[name](trial)
+    except (RuntimeError, OSError, sqlite3.Error) as e:
+        outcome = Outcome("it did not finish", [f"{type(e).__name__}: {e}"])
+    print(f"{name:<11}{trial.faults['partition']:>11}{trial.faults['kill']:>7}{time.monotonic() - begun:>9.0f}"
+          f"  {'FAILED' if outcome.problems else 'passed'}; {outcome.remark}", flush=True)
+    print_problems(outcome.problems, str(trial.home))
+    return not outcome.problems
+
+
+def options() -> argparse.ArgumentParser:
+    """Those of scripts/check-merging."""
+    parser: argparse.ArgumentParser = command.parser("check-merging", f"""\
+Writes the same rows on all three nodes of a new cluster, while one node after another is partitioned.
+
+  counter    each node adds 1 to one counter {counters.WRITES:,} times
+  transfers  between {counters.ACCOUNTS} accounts, which keep their sum
+  parents    posts are deleted while others comment on them and tag them; foreign keys hold
+  django     {passwords.USERS:,} passwords change while their users log in on the other nodes
+  memory     one node rewrites a large table during a partition of --minutes
+
+Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
+    parser.add_argument("--kills", action="store_true",
+                        help="also kill Marmot; a write may then be lost, but only into the conflict log")
+    parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
+    parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
+    return parser
+
+
+def main() -> None:
+    """scripts/check-merging."""
+    parser = options()
+    chosen = parser.parse_intermixed_args()
+    names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)
+    with command.folder(chosen.dir, "check") as home:
+        if "django" in names:
+            passwords.python()  # installs it while there is a network
+        network.isolate()
+        print(f"{'scenario':<11}{'partitions':>11}{'kills':>7}{'seconds':>9}  result", flush=True)
+        if failed := [name for name in names if not check(name, Trial(Path(home, name), chosen))]:
+            sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")
