@@ -37,6 +37,8 @@ public record Edit(Kind kind, List<Former> former) {
   }
 
   /**
+   * The value that a column had before.
+   *
    * @param column index among the image's values
    * @param counter whether the difference is added, instead of the value being set
    */
