@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from collections import Counter
+from urllib.parse import quote
 
 from .. import command
 from ..feeding.progress import await_sink
@@ -112,6 +113,9 @@ class Run:
         """Load and faults, then a barrier on every node."""
         cluster, short = self.cluster, self.chosen.short
         cluster.start()
+        cluster.nodes[0].ask(f"/api/v1/policy/change?add={quote(rows.POLICY)}", 30, "POST")
+        for node in cluster.nodes:
+            node.barrier(30)
         for index in range(len(cluster.nodes)):
             cluster.start_writer(index)
             cluster.start_reader(index)

@@ -5,6 +5,7 @@ import sqlite3
 from . import blog
 from .oracle import ACCOUNTS, OPENING_BALANCE
 
+POLICY = "group contested.*; group name.*"  # the judge traces whole versions of these rows
 # Rows of `contested` and `name` are written by all nodes, all others by their origin only.
 SCHEMA = """
 PRAGMA journal_mode=WAL;

@@ -27,11 +27,19 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
    *
    * @param seen the ordered values on which its local writes are based; null if they are not known
    * @param inserts whether these writes create a row, which has nothing to do with the ordered one
+   * @param isOrdered whether the local row equals the ordered one that is being replaced, so that
+   *     no write is lost with it
    */
-  record Local(@Nullable RowImage seen, boolean inserts) {
+  record Local(@Nullable RowImage seen, boolean inserts, boolean isOrdered) {
     static Local of(MergeTarget target, ReplicaRow row, Optional<RowImage> seen) {
       boolean isNew = seen.filter(RowImage::tombstone).isPresent() && row.stored().isPresent();
-      return new Local(seen.orElse(null), isNew || target.mayInsert(row, seen.isPresent()));
+      boolean isOrdered =
+          row.image().edit().replaces()
+              && row.stored()
+                  .flatMap(it -> target.ordered(row).filter(it::sameContent))
+                  .isPresent();
+      return new Local(
+          seen.orElse(null), isNew || target.mayInsert(row, seen.isPresent()), isOrdered);
     }
   }
 
@@ -145,11 +153,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       return; // it is sent whole
     }
     if (stored.isPresent()) {
-      logLost(
-          row,
-          stored.get(),
-          local,
-          new Conflict(stored.get(), self, winner, position, Reason.DELETED));
+      // At the position itself, all nodes log the ordered row, which can be this node's as well.
+      logLost(row, stored.get(), local, winner, position - 1);
       row.delete();
       repair.removed(stored.get());
     }
@@ -157,9 +162,11 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     target.keepSeen(row, !ordered.tombstone() && write(ordered) ? ordered : ordered.keyOnly());
   }
 
-  private void logLost(ReplicaRow row, RowImage stored, Local local, Conflict conflict) {
+  private void logLost(ReplicaRow row, RowImage stored, Local local, int winner, long position) {
     RowImage seen = local.seen();
-    if (!target.keeps(MergeRule.LOG_LOST_UPDATES) || stored.sameContent(row.image())) {
+    if (!target.keeps(MergeRule.LOG_LOST_UPDATES)
+        || local.isOrdered()
+        || stored.sameContent(row.image())) {
       return;
     }
     Optional<Edit> changed =
@@ -171,9 +178,9 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
           new Conflict(
               stored.edited(changed.orElse(Edit.NONE), false),
               self,
-              conflict.winningOrigin(),
-              conflict.position(),
-              conflict.reason()));
+              winner,
+              position,
+              Reason.DELETED));
     }
   }
 
