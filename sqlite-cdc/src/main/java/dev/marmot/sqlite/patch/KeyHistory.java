@@ -38,7 +38,7 @@ final class KeyHistory {
   private long forgottenUpTo;
 
   // Change log rows; 0 for none.
-  private long firstInsert;
+  private long insert;
   private long reinsert;
   private long resend;
 
@@ -72,7 +72,7 @@ final class KeyHistory {
       resend = seq;
       forgetImages(); // other nodes may have another row
     } else {
-      firstInsert = newest == 0 && cause.inserted() ? seq : firstInsert;
+      insert = cause.inserted() ? seq : insert;
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
     }
@@ -170,9 +170,9 @@ final class KeyHistory {
     return reinsert > covered(maxSeq);
   }
 
-  /** The same for an INSERT or REPLACE as the key's first pending write. */
+  /** The same for any INSERT or REPLACE. */
   boolean insertsAfter(long maxSeq) {
-    return firstInsert > covered(maxSeq);
+    return insert > covered(maxSeq);
   }
 
   /** The same for a request of Marmot's to send the row. */

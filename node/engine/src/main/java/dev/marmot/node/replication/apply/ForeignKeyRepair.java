@@ -37,11 +37,8 @@ final class ForeignKeyRepair {
   private final List<RowImage> removed = new ArrayList<>();
   private final List<RowImage> written = new ArrayList<>();
 
-  /**
-   * Children under the new keys that a repair has given them; their other parents may be missing,
-   * too.
-   */
-  private final List<RowImage> moved = new ArrayList<>();
+  /** Rows that are new in this file, although no application has seen them with their parents. */
+  private final List<RowImage> unchecked = new ArrayList<>();
 
   /** Key hashes of removed rows whose children are all concurrent with the removal. */
   private final Set<Long> contested = new HashSet<>();
@@ -94,6 +91,13 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** A row that this file had kept away; its parents may have been deleted here meanwhile. */
+  void revealed(RowImage row) {
+    if (enabled) {
+      unchecked.add(row);
+    }
+  }
+
   /** Call after all rows are written. */
   void run() {
     for (RowImage row : List.copyOf(written)) {
@@ -105,9 +109,9 @@ final class ForeignKeyRepair {
         }
       }
     }
-    while (!removed.isEmpty() || !moved.isEmpty()) {
-      if (!moved.isEmpty()) {
-        checks.missingParentsOf(moved.remove(moved.size() - 1)).stream()
+    while (!removed.isEmpty() || !unchecked.isEmpty()) {
+      if (!unchecked.isEmpty()) {
+        checks.missingParentsOf(unchecked.remove(unchecked.size() - 1)).stream()
             .filter(orphan -> wasRemoved(orphan.parent()))
             .forEach(this::repair);
         continue;
@@ -240,7 +244,7 @@ final class ForeignKeyRepair {
       }
       if (moves) {
         delete(child, false);
-        moved.add(there.image());
+        unchecked.add(there.image());
       }
       makePending(there);
       return there.write() instanceof WriteResult.Stored;

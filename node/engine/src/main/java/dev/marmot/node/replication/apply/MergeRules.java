@@ -44,6 +44,7 @@ final class MergeRules {
                 applying.own(),
                 self),
             window.hasUnseen(changes)
+                || (applying.own() && changes.rows().stream().anyMatch(RowImage::over))
                 || target.hasPendingKeys()
                 || !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT));
     this.rebase = new PendingRebase(tx, target, self, repair);
@@ -118,6 +119,11 @@ final class MergeRules {
         rebase.afterOwn(one, local);
       } else if (local != null && tx.row(one.sent()).pending().isPresent()) {
         rebase.afterForeign(one, local, applying);
+      } else if (row != null
+          && !row.image().tombstone()
+          && applying.own()
+          && one.sent().tombstone()) {
+        repair.revealed(row.image());
       } else if (row != null && !row.image().tombstone()) {
         repair.written(row.image());
       }

@@ -123,6 +123,7 @@ final class MergeScriptsTest {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
       case "rest", "feed" -> cluster.rest();
+      case "identities" -> checkIdentities(cluster);
       case "all" -> {
         cluster.rest();
         for (int id = 1; id <= 3; id++) {
@@ -191,6 +192,20 @@ final class MergeScriptsTest {
                 .collect(Collectors.joining("; ")))
         .as(question)
         .isEqualTo(sides[1].strip());
+  }
+
+  private static void checkIdentities(MergingCluster cluster) {
+    Map<List<Object>, Set<List<SqliteValue>>> images =
+        cluster.nodes.stream()
+            .flatMap(node -> node.conflicts().stream())
+            .map(LoggedConflict::conflict)
+            .collect(
+                Collectors.groupingBy(
+                    it ->
+                        List.<Object>of(
+                            it.position(), it.losing().keyHash(), it.reason(), it.losingOrigin()),
+                    Collectors.mapping(it -> it.losing().values(), Collectors.toSet())));
+    assertThat(images.values()).allMatch(versions -> versions.size() == 1);
   }
 
   /** Of all nodes together, as they exchange them. */
