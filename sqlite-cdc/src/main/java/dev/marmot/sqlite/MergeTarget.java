@@ -84,5 +84,11 @@ public interface MergeTarget {
   /** Adds to the conflict log, or replaces the image of the same entry. */
   void replaceConflict(Conflict conflict);
 
+  /**
+   * Logs a pending row, before the entry's position: there all nodes log the ordered row, which can
+   * be this node's as well.
+   */
+  void logPending(Conflict conflict);
+
   ForeignKeyChecks foreignKeys();
 }

@@ -243,6 +243,12 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public void logPending(Conflict conflict) {
+    RowKey key = tx.key(conflict.losing());
+    in.open().run("log a conflict", () -> in.kept().conflicts().addBefore(key, conflict));
+  }
+
+  @Override
   public ForeignKeyChecks foreignKeys() {
     return foreignKeys;
   }

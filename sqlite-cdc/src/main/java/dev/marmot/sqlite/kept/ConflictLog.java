@@ -149,16 +149,29 @@ public final class ConflictLog implements AutoCloseable {
     if (range.isPresent() && !writers.mayBeUnseen(conflict.losing().keyHash(), range.get())) {
       return;
     }
+    var unused = insert(key, conflict, conflict.position());
+  }
+
+  /** Adds an entry at the nearest earlier position at which none has its identity. */
+  public void addBefore(RowKey key, Conflict conflict) throws SQLException {
+    long position = conflict.position() - 1;
+    while (!insert(key, conflict, position)) {
+      position--;
+    }
+  }
+
+  private boolean insert(RowKey key, Conflict conflict, long position) throws SQLException {
     grown = true;
-    add.bind(1, conflict.position())
-        .bind(2, ConflictKeys.of(conflict.losing()))
-        .bind(3, conflict.reason().name())
-        .bind(4, conflict.losingOrigin())
-        .bind(5, Sql.fold(key.table()))
-        .bind(6, clock.millis())
-        .bind(7, conflict.winningOrigin())
-        .bind(8, Images.bytes(conflict.images()))
-        .update();
+    return add.bind(1, position)
+            .bind(2, ConflictKeys.of(conflict.losing()))
+            .bind(3, conflict.reason().name())
+            .bind(4, conflict.losingOrigin())
+            .bind(5, Sql.fold(key.table()))
+            .bind(6, clock.millis())
+            .bind(7, conflict.winningOrigin())
+            .bind(8, Images.bytes(conflict.images()))
+            .update()
+        > 0;
   }
 
   /** The same, but an entry that is there gets the newer image. */

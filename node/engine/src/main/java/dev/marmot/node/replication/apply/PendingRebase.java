@@ -153,8 +153,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       return; // it is sent whole
     }
     if (stored.isPresent()) {
-      // At the position itself, all nodes log the ordered row, which can be this node's as well.
-      logLost(row, stored.get(), local, winner, position - 1);
+
+      logLost(row, stored.get(), local, winner, position);
       row.delete();
       repair.removed(stored.get());
     }
@@ -174,7 +174,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
             ? target.groups(row).map(groups -> groups.diff(seen.values(), stored.values()))
             : Optional.empty();
     if (changed.filter(edit -> edit.former().isEmpty()).isEmpty()) {
-      target.replaceConflict(
+      target.logPending(
           new Conflict(
               stored.edited(changed.orElse(Edit.NONE), false),
               self,
