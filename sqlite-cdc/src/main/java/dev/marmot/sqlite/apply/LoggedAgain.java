@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rows that the present transaction changes in this file only, so that they must be sent. Confined
@@ -29,7 +30,20 @@ final class LoggedAgain {
   private final Set<RowKey> pending = new HashSet<>();
   private boolean sends = true;
 
-  private record Row(TableSchema table, List<SqliteValue> key, boolean resent) {}
+  /**
+   * @param merged reads the row, if it is logged for merging
+   */
+  private record Row(
+      TableSchema table, List<SqliteValue> key, boolean resent, @Nullable TableWriter merged) {
+    Row(TableSchema table, List<SqliteValue> key, boolean resent) {
+      this(table, key, resent, null);
+    }
+
+    /** Without the delete mark, the application's next row under the key would be a patch of it. */
+    boolean isDeleted() throws SQLException {
+      return merged != null && merged.find(key) == null;
+    }
+  }
 
   LoggedAgain(SchemaTracker<?> tracker) {
     this.tracker = tracker;
@@ -42,9 +56,9 @@ final class LoggedAgain {
   }
 
   /** The key also counts as pending for the rest of this transaction. */
-  void addPending(TableSchema table, List<SqliteValue> key, RowKey canonical) {
+  void addPending(TableWriter table, List<SqliteValue> key, RowKey canonical) {
     if (pending.add(canonical)) {
-      add(table, key);
+      rows.add(new Row(table.schema(), key, false, table));
     }
   }
 
@@ -102,7 +116,11 @@ final class LoggedAgain {
       CanonicalKey keys = new CanonicalKey(row.table(), tracker.tables().schema().encoding());
       merging.wroteUnknown(keys.keyHash(keys.encode(row.key())));
       long number = row.table().id() + (row.resent() ? HookSql.RESENT : 0);
-      try (CastQuery insert = ChangeLog.insertion(connection, number, row.key().size())) {
+      int arity = row.key().size();
+      try (CastQuery insert =
+          row.isDeleted()
+              ? ChangeLog.deletion(connection, number, arity)
+              : ChangeLog.insertion(connection, number, arity)) {
         StandbyTrigger.bypass(connection, insert.bind(row.key())::update);
       }
     }

@@ -189,18 +189,24 @@ final class SqliteMerging implements MergeTarget {
    * Whether any insert into the row's table is pending; the change log has no index for its keys.
    */
   private boolean hasInserts(ReplicaRow row) {
-    return !(row instanceof TableRow stored)
-        || tablesWithInserts.computeIfAbsent(
+    if (!(row instanceof TableRow stored)) {
+      return true;
+    }
+    return stored.logged().isPresent()
+        && tablesWithInserts.computeIfAbsent(
             stored.table().schema().id(),
             table -> in.open().get("read the change log", () -> hasInserts(table)));
   }
 
+  /** Until the commit, the log also has what this transaction writes. */
   private boolean hasInserts(long table) throws SQLException {
     try (Query query =
         new Query(
             in.side().connection(),
-            "SELECT 1 FROM main.__marmot_change_log WHERE seq>?1 AND tbl<0 AND -tbl%?2=?3 LIMIT 1")) {
-      return query.bind(1, covered).bind(2, HookSql.RESENT).bind(3, table).number(0) == 1;
+            "SELECT 1 FROM main.__marmot_change_log WHERE seq>?1 AND seq<=?4 AND tbl<0 AND"
+                + " -tbl%?2=?3 LIMIT 1")) {
+      query.bind(1, covered).bind(2, HookSql.RESENT).bind(3, table).bind(4, in.side().newest());
+      return query.number(0) == 1;
     }
   }
 
@@ -227,7 +233,7 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public void send(ReplicaRow row) {
     if (row instanceof TableRow stored && !isCopy()) {
-      in.side().again().addPending(stored.table().schema(), row.image().key(), stored.key());
+      in.side().again().addPending(stored.table(), row.image().key(), stored.key());
     }
   }
 

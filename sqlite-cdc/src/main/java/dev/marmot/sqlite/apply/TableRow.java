@@ -63,6 +63,11 @@ final class TableRow extends SqliteRow {
     if (isUnloggedDocument() || in.side().again().isPending(key())) {
       return OptionalLong.of(Long.MAX_VALUE); // the commit logs it
     }
+    return logged();
+  }
+
+  /** The same without what this transaction has made pending. */
+  OptionalLong logged() {
     if (in.side().pending().areNone()) {
       return OptionalLong.empty();
     }

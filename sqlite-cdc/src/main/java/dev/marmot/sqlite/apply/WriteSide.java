@@ -346,6 +346,11 @@ public final class WriteSide implements AutoCloseable {
     Statements.execute(connection, "PRAGMA main.max_page_count=" + pages);
   }
 
+  /** Newest row of the change log when the transaction got the write lock. */
+  long newest() {
+    return newest;
+  }
+
   /** From now on the hooks log what this transaction writes, as if the application wrote it. */
   public void logWrites() throws SQLException {
     guard.logWrites();

@@ -129,6 +129,15 @@ public final class ChangeLog implements AutoCloseable {
    * @param arity columns of the key
    */
   public static CastQuery insertion(Connection connection, long table, int arity) {
+    return insertion(connection, HookSql.MARK, table, arity);
+  }
+
+  /** The same as if the application had deleted them. */
+  public static CastQuery deletion(Connection connection, long table, int arity) {
+    return insertion(connection, HookSql.DELETE_MARK, table, arity);
+  }
+
+  private static CastQuery insertion(Connection connection, String mark, long table, int arity) {
     String columns =
         IntStream.range(0, arity).mapToObj(i -> ",k" + i).collect(Collectors.joining());
     return new CastQuery(
@@ -140,7 +149,7 @@ public final class ChangeLog implements AutoCloseable {
                     Collectors.joining(
                         "",
                         "INSERT INTO main.__marmot_change_log(mark,tbl%s) VALUES(%s,%d"
-                            .formatted(columns, HookSql.MARK, table),
+                            .formatted(columns, mark, table),
                         ")")));
   }
 

@@ -44,7 +44,7 @@ public final class HookSql {
   /** Added to the {@code mark} of a delete. Marks are compared by their low 32 bits. */
   public static final long DELETED = 1L << 33;
 
-  static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
+  public static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
 
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
