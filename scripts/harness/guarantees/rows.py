@@ -5,7 +5,7 @@ import sqlite3
 from . import blog
 from .oracle import ACCOUNTS, OPENING_BALANCE
 
-POLICY = "overwrite contested; overwrite name"  # the judge models last-writer-wins on whole rows
+POLICY = "group contested.*; group name.*"  # the judge models last-writer-wins on whole rows
 # Rows of `contested` and `name` are written by all nodes, all others by their origin only.
 SCHEMA = """
 PRAGMA journal_mode=WAL;

@@ -59,6 +59,19 @@ public record Edit(Kind kind, List<Former> former) {
     };
   }
 
+  /** The same columns, with NULL for their former values. */
+  public Edit withoutValues() {
+    if (former.isEmpty()) {
+      return this;
+    }
+    Former[] columns = new Former[former.size()];
+    for (int i = 0; i < columns.length; i++) {
+      columns[i] =
+          new Former(former.get(i).column(), SqliteValue.Null.NULL, former.get(i).counter());
+    }
+    return new Edit(kind, List.of(columns));
+  }
+
   public boolean isPatch() {
     return kind.compareTo(Kind.PATCH) >= 0;
   }

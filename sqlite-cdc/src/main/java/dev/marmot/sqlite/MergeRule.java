@@ -21,6 +21,9 @@ public enum MergeRule {
   UNEDITED_REPLACES,
   /** An origin's own patch would hide another node's write from its later delete, unlogged. */
   LOOK_PAST_PATCHES,
+
+  /** A delete would log its origin's own row as the loss of the node that this row overwrote. */
+  OVERWRITTEN_IS_LOGGED_ONCE,
   /** The outdated unique value in an after-image would displace the row that has it now. */
   ONLY_CLAIMS_DISPLACE,
   /** A displaced row would stay away although its origin has given it a free unique value. */

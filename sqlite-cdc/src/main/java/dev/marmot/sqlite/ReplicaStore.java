@@ -62,18 +62,36 @@ public interface ReplicaStore
       PATCHED,
       INSERTED,
       DELETED,
-      UPDATED_WHOLE;
+      UPDATED_WHOLE,
+      /** Patches that set every column, and so leave no earlier write in the row. */
+      PATCHED_ALL,
+      /** Patches that change nothing. */
+      UNCHANGED;
 
       private static final List<Sort> ALL = List.of(values());
 
-      public static Sort of(Edit edit) {
-        return switch (edit.kind()) {
+      public static Sort of(RowImage row) {
+        return switch (row.edit().kind()) {
           case NONE -> OTHER;
           case WHOLE -> UPDATED_WHOLE;
           case INSERT -> INSERTED;
           case DELETE -> DELETED;
-          default -> PATCHED;
+          default -> ofPatch(row.edit().former(), row.shape().columns().size());
         };
+      }
+
+      private static Sort ofPatch(List<Edit.Former> former, int columns) {
+        if (former.isEmpty()) {
+          return UNCHANGED;
+        }
+        return former.size() == columns && former.stream().noneMatch(Edit.Former::counter)
+            ? PATCHED_ALL
+            : PATCHED;
+      }
+
+      /** Whether the keys got patches that have changed their rows. */
+      public boolean isPatch() {
+        return this == PATCHED || this == PATCHED_ALL;
       }
 
       /** The sort is stored in the high bits of the slot, which earlier formats left empty. */

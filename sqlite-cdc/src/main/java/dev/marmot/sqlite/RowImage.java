@@ -1,6 +1,5 @@
 package dev.marmot.sqlite;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
@@ -121,9 +120,7 @@ public record RowImage(
     if (edit.former().isEmpty()) {
       return after;
     }
-    List<SqliteValue> before = new ArrayList<>(values);
-    edit.former().forEach(former -> before.set(former.column(), former.value()));
-    List<SqliteValue> now = conversion.apply(before);
+    List<SqliteValue> now = conversion.apply(RowPatches.before(this).values());
     return after.edited(
         new Edit(
             edit.kind(),

@@ -84,8 +84,10 @@ final class MergeRules {
   }
 
   /** Whether the origin's patches keep a write of another node out of the conflict log. */
-  boolean hidesConflict(RowImage sent) {
-    return !target.keeps(MergeRule.LOOK_PAST_PATCHES) && patches.wroteLast(sent);
+  boolean hidesConflict(RowImage sent, ReplicaRow row) {
+    return target.keeps(MergeRule.LOOK_PAST_PATCHES)
+        ? patches.overwroteOthers(sent, row)
+        : patches.wroteLast(sent);
   }
 
   /**

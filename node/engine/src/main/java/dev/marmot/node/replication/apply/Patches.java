@@ -113,6 +113,17 @@ final class Patches {
     return last != null && last.origin() == changes.origin();
   }
 
+  /**
+   * Whether the origin's patches have set every column since another node last wrote the row. They
+   * have logged that node's write then.
+   */
+  boolean overwroteOthers(RowImage sent, ReplicaRow row) {
+    return (sent.over() || window.hasUnseen(changes))
+        && window.hasPatchedAll(sent.keyHash(), changes.origin(), changes.file())
+        && sent.shape().columns().containsAll(row.image().shape().columns())
+        && target.keeps(MergeRule.OVERWRITTEN_IS_LOGGED_ONCE);
+  }
+
   private @Nullable WriterEntry replacer(RowImage sent) {
     WriterEntry replacer =
         sent.edit().kind() == Edit.Kind.INSERT

@@ -75,7 +75,7 @@ public final class RowRules {
     changes.rows().forEach(image -> tx.keyUsed(image, true));
     forgetSeenMoves(changes);
     if (keepsAside) {
-      changes.rows().forEach(image -> forget(tx.row(image)));
+      changes.rows().forEach(image -> forget(tx.row(image.keyOnly())));
     }
     addWriters(changes, changes.rows(), position, slot);
     tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
@@ -202,7 +202,7 @@ public final class RowRules {
           step(
               overrides ? resends.override(row, covered, pass.collisions) : row,
               pass,
-              merging == null || !merging.hidesConflict(image),
+              merging == null || !merging.hidesConflict(image, row),
               true));
     } else if (resolved.row() != null) {
       pass.ordered.add(resolved.row().image());

@@ -36,6 +36,9 @@ public final class WriterWindow {
   /** Of a key that was patched last, the writer before the patches of that file. */
   private KeyHashMap<WriterEntry> beforePatches = new KeyHashMap<>();
 
+  /** The last patch of each key that has set every column. */
+  private KeyHashMap<WriterEntry> fullPatches = new KeyHashMap<>();
+
   /** The last write of each key that was not known to be an update. */
   private KeyHashMap<WriterEntry> replacers = new KeyHashMap<>();
 
@@ -70,9 +73,18 @@ public final class WriterWindow {
   /** The same without the patches of one file, which leave the writes before them in the row. */
   @Nullable WriterEntry lastWriter(long keyHash, int origin, long file) {
     WriterEntry last = lastWriter(keyHash);
-    return last != null && last.sort() == WriterEntry.Sort.PATCHED && isOf(last, origin, file)
+    return last != null && last.sort().isPatch() && isOf(last, origin, file)
         ? beforePatches.get(keyHash)
         : last;
+  }
+
+  /** Whether a patch of one file has set every column since any other write of the key. */
+  boolean hasPatchedAll(long keyHash, int origin, long file) {
+    WriterEntry other = lastWriter(keyHash, origin, file);
+    WriterEntry patch = fullPatches.get(keyHash);
+    return patch != null
+        && isOf(patch, origin, file)
+        && (other == null || other.position() < patch.position());
   }
 
   /**
@@ -90,8 +102,14 @@ public final class WriterWindow {
       WriterEntry entry = unsorted.removeFirst();
       onRollBack(() -> unsorted.addFirst(entry));
       WriterEntry.Sort sort = entry.sort();
+      if (sort == WriterEntry.Sort.UNCHANGED) {
+        continue;
+      }
       for (long hash : entry.keyHashes()) {
-        if (sort == WriterEntry.Sort.PATCHED) {
+        if (sort == WriterEntry.Sort.PATCHED_ALL) {
+          put(fullPatches, hash, entry);
+        }
+        if (sort.isPatch()) {
           WriterEntry before = lastBefore(hash, entry);
           if (before != null) {
             put(beforePatches, hash, before);
@@ -107,9 +125,7 @@ public final class WriterWindow {
   /** Null if there is none, or the patch only continues those of its file. */
   private @Nullable WriterEntry lastBefore(long hash, WriterEntry patch) {
     WriterEntry before = newest.get(hash);
-    return before != null
-            && before.sort() == WriterEntry.Sort.PATCHED
-            && isOf(before, patch.origin(), patch.file())
+    return before != null && before.sort().isPatch() && isOf(before, patch.origin(), patch.file())
         ? null
         : before;
   }
@@ -194,7 +210,7 @@ public final class WriterWindow {
     Map<WriterEntry.Sort, LongStream.Builder> hashes = new EnumMap<>(WriterEntry.Sort.class);
     for (RowImage row : rows) {
       hashes
-          .computeIfAbsent(WriterEntry.Sort.of(row.edit()), sort -> LongStream.builder())
+          .computeIfAbsent(WriterEntry.Sort.of(row), sort -> LongStream.builder())
           .add(row.keyHash());
     }
     if (hashes.isEmpty()) {
@@ -236,6 +252,7 @@ public final class WriterWindow {
     unsorted.clear();
     newest = new KeyHashMap<>();
     beforePatches = new KeyHashMap<>();
+    fullPatches = new KeyHashMap<>();
     replacers = new KeyHashMap<>();
     keys = 0;
     start = position + 1;
@@ -315,7 +332,7 @@ public final class WriterWindow {
       onRollBack(() -> unsorted.addFirst(entry));
       return;
     }
-    for (KeyHashMap<WriterEntry> map : List.of(newest, beforePatches, replacers)) {
+    for (KeyHashMap<WriterEntry> map : List.of(newest, beforePatches, fullPatches, replacers)) {
       for (long hash : entry.keyHashes()) {
         if (entry.equals(map.get(hash))) {
           keepForRollBack(map, hash, entry);

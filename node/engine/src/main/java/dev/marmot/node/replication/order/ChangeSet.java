@@ -58,7 +58,7 @@ public record ChangeSet(
                 row ->
                     row.keyOnly()
                         .numbered(false, row.ownership())
-                        .edited(Edit.of(row.edit().kind()), false))
+                        .edited(row.edit().withoutValues(), false))
             .toList());
   }
 
