@@ -3,6 +3,7 @@ import json
 import os
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from .. import cluster, power
 from ..node import SCRIPTS, wait
@@ -90,9 +91,14 @@ class LoadedCluster(cluster.Cluster):
         for node in self.nodes:
             self.await_ready(node, limit=limit)
             steps.append(f"{node.name} ready at {time.monotonic() - begin:.1f} s")
-        for node in self.nodes:
-            wait(lambda n=node: n.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
-            steps.append(f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s")
+
+        def barrier(node):
+            wait(lambda: node.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
+            return f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s"
+
+        # At once: a later barrier would also wait for what was written during the earlier ones.
+        with ThreadPoolExecutor(len(self.nodes)) as pool:
+            steps += pool.map(barrier, self.nodes)
         self.await_ready(limit=limit)
         return ", ".join(steps)
 
