@@ -36,6 +36,7 @@ final class PinnedRows implements PendingVersions.Source {
 
   /** The snapshot is this one from now on; it has everything that was applied. */
   void hold(SnapshotReader next, long itsCookie, long itsNewestSeq) {
+    next.moved();
     reader = next;
     cookie = itsCookie;
     newestSeq = itsNewestSeq;

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.CastQuery;
@@ -8,6 +9,7 @@ import dev.marmot.sqlite.ddl.model.IdentifiedTables;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
@@ -26,6 +28,7 @@ public final class SnapshotReader {
   private final CastQuery newestSeq;
   private final IdentityHashMap<TrackedTable, RowReader> readers = new IdentityHashMap<>();
   private @Nullable LogView view;
+  private @Nullable ReadAhead ahead;
 
   /** The statements are closed with the connection. */
   public SnapshotReader(Connection connection) {
@@ -70,10 +73,29 @@ public final class SnapshotReader {
 
   /** The row or a tombstone; null if the row is too large to be read. */
   @Nullable RowImage find(TrackedTable table, RowImage key, long mostBytes) throws SQLException {
+    RowReader reader = readers.get(table);
+    if (reader == null) {
+      reader = new RowReader(connection, table.schema(), mostBytes);
+      readers.put(table, reader);
+    }
+    KeyKind kind = table.schema().keyKind();
     StoredRow row =
-        readers
-            .computeIfAbsent(table, it -> new RowReader(connection, it.schema(), mostBytes))
-            .find(key.key());
+        (kind == KeyKind.ROWID || kind == KeyKind.ROWID_ALIAS)
+                && key.key().get(0) instanceof SqliteValue.Int rowid
+            ? ahead(reader).find(rowid.value())
+            : reader.find(key.key());
     return row == null ? key : row.whole() ? row.image(table.shape(), key.keyHash()) : null;
+  }
+
+  private ReadAhead ahead(RowReader reader) {
+    if (ahead == null || !ahead.isOf(reader)) {
+      ahead = new ReadAhead(reader);
+    }
+    return ahead;
+  }
+
+  /** The connection has begun another snapshot. */
+  void moved() {
+    ahead = null;
   }
 }

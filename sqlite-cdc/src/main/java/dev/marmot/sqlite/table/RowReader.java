@@ -30,6 +30,7 @@ public final class RowReader implements AutoCloseable {
   private final int keys;
   private final CastQuery find;
   private final CastQuery logged;
+  private final CastQuery range;
 
   /**
    * @param mostBytes rows with more bytes are not read: only their key and their size are known
@@ -42,6 +43,13 @@ public final class RowReader implements AutoCloseable {
         new CastQuery(
             connection, p -> selectAll(schema, mostBytes) + " WHERE " + keyCondition(schema, p));
     this.logged = new CastQuery(connection, p -> selectLogged(schema, mostBytes));
+    this.range =
+        new CastQuery(
+            connection,
+            p ->
+                selectAll(schema, mostBytes)
+                    + " WHERE %1$s BETWEEN ?1 AND ?2 ORDER BY %1$s"
+                        .formatted(column(schema, keyNames(schema).get(0))));
   }
 
   /** How many values identify a row. */
@@ -180,6 +188,17 @@ public final class RowReader implements AutoCloseable {
         .whileTrue(row -> visitor.visit(row.number(seq), read(row), row.number(size)));
   }
 
+  /**
+   * The rows in a range of rowids, in order, if the rowid is the key. The visitor gets it as the
+   * number.
+   */
+  public void findRange(long first, long last, Logged visitor) throws SQLException {
+    int size = keys + schema.columns().size();
+    range
+        .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
+        .whileTrue(row -> visitor.visit(row.number(0), read(row), row.number(size)));
+  }
+
   /** The row under the cursor of a query that begins with {@link #selectAll}. */
   public StoredRow read(Query.Row row) throws SQLException {
     int columns = schema.columns().size();
@@ -195,6 +214,7 @@ public final class RowReader implements AutoCloseable {
   public void close() throws SQLException {
     find.close();
     logged.close();
+    range.close();
   }
 
   /**
