@@ -170,7 +170,7 @@ public record RowImage(
         shape, key, values, tombstone, true, keyHash, inserted, resent, movable, ownership, edit);
   }
 
-  /** The same with other values. */
+  /** The same with other values. Without any, a patch still names the columns that it changes. */
   public RowImage with(List<SqliteValue> other) {
     return new RowImage(
         shape,
@@ -183,7 +183,7 @@ public record RowImage(
         resent,
         movable,
         ownership,
-        other.isEmpty() ? Edit.of(edit.kind()) : edit);
+        other.isEmpty() ? edit.withoutValues() : edit);
   }
 
   /** The key, where it is one integer. */
