@@ -54,6 +54,8 @@ public enum MergeRule {
   BEFORE_IMAGES_ARE_DISPLACED,
   /** After a restart, local writes would overwrite everything that came meanwhile. */
   PATCHES_TEACH,
+  /** A new row under the key of a displaced one would be taken for an update of it. */
+  CLAIMS_TEACH_NO_INSERT,
   /** The same where the patches are concurrent, and so do not tell the before-image. */
   MERGE_BY_VALUE,
   /** An origin that cannot apply its own patch would differ from the others for good. */

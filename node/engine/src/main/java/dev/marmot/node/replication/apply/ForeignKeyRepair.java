@@ -68,7 +68,9 @@ final class ForeignKeyRepair {
   /** Call before the row is deleted. */
   void removing(ReplicaRow row, boolean lost) {
     if (enabled && checks.isReferenced(row.image())) {
-      row.stored().ifPresent(lost ? this::displaced : this::removed);
+      row.stored()
+          .or(() -> row.parked().map(parked -> tx.row(parked.image()).image()))
+          .ifPresent(lost ? this::displaced : this::removed);
     }
   }
 

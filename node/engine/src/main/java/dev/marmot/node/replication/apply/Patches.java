@@ -163,10 +163,17 @@ final class Patches {
             && sent.edit().isPatch()
             && !sent.tombstone()
             && target.keeps(MergeRule.PATCHES_TEACH);
-    if (seen.isEmpty() && teaches && target.isUntouched(row)) {
+    if (seen.isEmpty() && teaches && target.isUntouched(row) && !mayFollowDisplaced(row)) {
       seen = Optional.of(RowPatches.before(sent));
     }
     return PendingRebase.Local.of(target, row, seen);
+  }
+
+  /** Such a patch restores a displaced row, under whose key a local insert would be another row. */
+  private boolean mayFollowDisplaced(ReplicaRow row) {
+    return row.image().edit().claims()
+        && target.mayInsert(row, false)
+        && target.keeps(MergeRule.CLAIMS_TEACH_NO_INSERT);
   }
 
   /** Not if the table is missing here, or the stored row is too large to be read. */
