@@ -130,7 +130,7 @@ final class InstallMerging {
         PendingRebase.afterUnedited(target, row.get());
       } else if (row.isPresent() && replacer != null && !one.local().inserts()) {
         rebase.replaced(row.get(), one.local(), replacer.origin(), replacer.position());
-      } else if (row.isPresent() && replacer != null && row.get().stored().isPresent()) {
+      } else if (row.isPresent() && replacer != null) {
         target.keepSeen(row.get(), one.key());
       } else if (row.isPresent()) {
         rebase.keep(row.get(), one.local().seen(), one.local().inserts());

@@ -72,8 +72,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     }
     if (resolved.sent().edit().replaces() && (!local.inserts() || target.hasLostLocalWrites(row))) {
       replaced(row, local, applying.changes().origin(), applying.position());
-    } else if (resolved.sent().edit().replaces() && row.stored().isPresent()) {
-      target.keepSeen(row, row.image().keyOnly()); // so it is not sent as a patch of another row
+    } else if (resolved.sent().edit().replaces()) {
+      target.keepSeen(row, row.image().keyOnly()); // so it neither patches nor deletes another row
     } else if (local.seen() != null) {
       keep(row, local.seen(), local.inserts());
     } else if (resolved.sent().edit().isPatch()
