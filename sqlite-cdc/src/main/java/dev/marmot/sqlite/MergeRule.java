@@ -66,6 +66,8 @@ public enum MergeRule {
   DONOR_KEEPS_BEFORE_IMAGES,
   /** Children would outlive a concurrent delete of their parent. */
   REPAIR,
+  /** The same where a resend, a schema change or a node that does not merge yet sends the row. */
+  REPAIR_UNEDITED,
   /** Orphans that the application has made on purpose would be deleted. */
   REPAIR_ONLY_CONCURRENT,
   /** Of two nodes that create one tag, the first would lose its links. */

@@ -24,6 +24,7 @@ final class MergeRules {
   private final ForeignKeyRepair repair;
   private final PendingRebase rebase;
   private final List<Patches.Resolved> resolved = new ArrayList<>();
+  private final List<RowImage> unedited = new ArrayList<>();
 
   private MergeRules(
       ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying, int self) {
@@ -50,10 +51,30 @@ final class MergeRules {
     this.rebase = new PendingRebase(tx, target, self, repair);
   }
 
-  /** Null if no row says what was done to it. */
+  /** Null if no row says what was done to it, and none can make an orphan that is repaired. */
   static @Nullable MergeRules of(
       ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying, int self) {
-    return applying.changes().hasEdits() ? new MergeRules(tx, window, rules, applying, self) : null;
+    ChangeSet changes = applying.changes();
+    return changes.hasEdits() || tx.merging().filter(it -> repairs(it, changes)).isPresent()
+        ? new MergeRules(tx, window, rules, applying, self)
+        : null;
+  }
+
+  private static boolean repairs(MergeTarget target, ChangeSet changes) {
+    return changes.rows().stream().anyMatch(row -> target.merges(row.table()))
+        && target.foreignKeys().any();
+  }
+
+  /** Call for each row that does not say what was done to it, before any is written. */
+  void unedited(ReplicaRow row) {
+    if (!target.merges(row.image().table()) || !target.keeps(MergeRule.REPAIR_UNEDITED)) {
+      return;
+    }
+    if (!row.image().tombstone()) {
+      unedited.add(row.image());
+    } else if (row.pending().isEmpty()) {
+      repair.removing(row, false);
+    }
   }
 
   /** Call for each row that says what was done to it, before any is written. */
@@ -111,6 +132,7 @@ final class MergeRules {
    */
   List<Conflict> finish(List<RowImage> displaced) {
     displaced.forEach(repair::displaced);
+    unedited.forEach(repair::written);
     for (Patches.Resolved one : resolved) {
       PendingRebase.Local local = one.local();
       ReplicaRow row = one.row();

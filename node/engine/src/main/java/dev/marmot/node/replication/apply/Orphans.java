@@ -97,7 +97,10 @@ final class Orphans {
     collisions.orphaned(child.image(), pending ? self : writer(child));
     child.delete();
     if (pending) {
-      child.send();
+      // Only the first keeps the key pending if its insert is ordered in this same transaction.
+      merging
+          .filter(target -> target.merges(child.image().table()))
+          .ifPresentOrElse(target -> target.send(child), child::send);
     } else {
       child.resend();
     }

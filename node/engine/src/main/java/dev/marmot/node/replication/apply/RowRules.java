@@ -191,6 +191,9 @@ public final class RowRules {
     ReplicaRow row = tx.row(image);
     MergeRules merging = image.edit().kind() == Edit.Kind.NONE ? null : pass.merging;
     Patches.Resolved resolved = merging == null ? null : merging.resolve(row);
+    if (merging == null && pass.merging != null) {
+      pass.merging.unedited(row);
+    }
     if (resolved == null || resolved.effect() != Patches.Effect.DROPPED) {
       pass.effective.add(image);
     }
@@ -301,13 +304,16 @@ public final class RowRules {
    * What the order log has under the key, a tombstone or null for nothing. Null, too, when a local
    * row is on top of it and this node never saw it: the others know it, and tell.
    */
-  private static @Nullable RowImage ordered(ReplicaRow row, boolean pending) {
+  private @Nullable RowImage ordered(ReplicaRow row, boolean pending) {
     Optional<RowImage> waits =
         row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
     if (waits.isPresent()) {
       return waits.get();
     }
-    return (pending ? row.hidden() : row.stored()).orElse(null);
+    return (pending
+            ? row.hidden().or(() -> tx.merging().flatMap(target -> target.ordered(row)))
+            : row.stored())
+        .orElse(null);
   }
 
   /** After the last record of a transaction: parked images whose obstacle is gone are stored. */

@@ -16,13 +16,16 @@ import org.junit.jupiter.api.io.TempDir;
  * scripts/simulate --merging}.
  */
 final class MergeTrialTest {
+  /** The large ones leave orphans of rows that a repair, or a twice-inserted parent, removes. */
+  private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240};
+
   @TempDir Path directory;
 
   @Test
   void concurrentWrites_giveTheRowsOfOneServer() throws IOException {
     Long one = Long.getLong("seed");
     Map<String, Integer> events = new TreeMap<>();
-    for (long seed : one == null ? new long[] {1, 2, 3, 4} : new long[] {one}) {
+    for (long seed : one == null ? SEEDS : new long[] {one}) {
       Path place = Files.createTempDirectory(directory, "seed");
       assertThatCode(
               () -> new MergeTrial(seed, place, events).run(one == null ? 6 : MergeTrial.ROUNDS))
