@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
  * scripts/simulate --merging}.
  */
 final class MergeTrialTest {
-  /** The large ones leave orphans of rows that a repair, or a twice-inserted parent, removes. */
-  private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240};
+  /** In the large ones a repair, or a parent that is inserted twice, removes contested rows. */
+  private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240, 53019};
 
   @TempDir Path directory;
 
