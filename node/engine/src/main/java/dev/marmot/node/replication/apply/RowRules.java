@@ -12,7 +12,6 @@ import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
@@ -136,6 +135,10 @@ public final class RowRules {
     Applying applying = new Applying(changes, own, position);
     MergeRules merging = MergeRules.of(tx, window, rules, applying, self);
     Pass pass = new Pass(applying, collisions, merging);
+    Optional<UneditedRows> unedited =
+        tx.merging()
+            .filter(target -> !own && target.hasPendingKeys())
+            .map(target -> new UneditedRows(tx, target, changes));
     changes.rows().forEach(image -> compare(image, pass));
     if (own) {
       tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
@@ -144,11 +147,7 @@ public final class RowRules {
     addWriters(changes, pass.effective, position, slot);
     new RowWrites(tx, rules, kept, changes, collisions)
         .write(pass.steps, merging == null ? List.of() : merging.unknownClaims());
-    if (!own) {
-      tx.merging()
-          .filter(MergeTarget::hasPendingKeys)
-          .ifPresent(target -> afterUnedited(target, changes));
-    }
+    unedited.ifPresent(UneditedRows::written);
     tx.forEachWaiting(changes.origin(), kept::retry);
     removed = collisions.removed();
     if (merging == null) {
@@ -231,14 +230,6 @@ public final class RowRules {
           && tx.isReferenced(image)
           && rules.keep(Rule.ORPHANS_LEAVE)) {
         orphans.of(step.row(), step.own());
-      }
-    }
-  }
-
-  private void afterUnedited(MergeTarget target, ChangeSet changes) {
-    for (RowImage image : changes.rows()) {
-      if (image.edit().kind() == Edit.Kind.NONE && target.merges(image.table())) {
-        PendingRebase.afterUnedited(target, tx.row(image));
       }
     }
   }
