@@ -127,11 +127,7 @@ final class InstallMerging {
       WriterEntry replacer =
           writers.unseenReplacer(one.key().keyHash(), cause.base(), cause.self(), cause.file());
       if (row.isPresent() && replacer != null && replacer.sort() == WriterEntry.Sort.OTHER) {
-        RowImage seen = one.local().seen();
-        if (seen != null && seen.tombstone()) {
-          target.keepSeen(row.get(), seen); // the absence of a local row is not a delete
-        }
-        PendingRebase.afterUnedited(target, row.get());
+        PendingRebase.afterUnedited(target, row.get(), one.local().seen());
       } else if (row.isPresent() && replacer != null && !one.local().inserts()) {
         rebase.replaced(row.get(), one.local(), replacer.origin(), replacer.position());
       } else if (row.isPresent() && replacer != null) {

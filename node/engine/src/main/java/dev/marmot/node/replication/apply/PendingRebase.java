@@ -186,8 +186,13 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
 
   /**
    * A row that does not say what was done to it may be a new one, so the local row will replace it.
+   *
+   * @param seen on which the local writes were based; if on no row, an absent one is not a delete
    */
-  static void afterUnedited(MergeTarget target, ReplicaRow row) {
+  static void afterUnedited(MergeTarget target, ReplicaRow row, @Nullable RowImage seen) {
+    if (seen != null && seen.tombstone()) {
+      target.keepSeen(row, row.image().keyOnly());
+    }
     if (row.pending().isPresent()
         && row.stored().isPresent()
         && target.keeps(MergeRule.UNEDITED_REPLACES)) {

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What another node's rows that do not say what was done to them mean for the pending keys of
@@ -16,10 +17,9 @@ import java.util.List;
 final class UneditedRows {
   private final ApplyTransaction tx;
   private final MergeTarget target;
-  private final List<RowImage> rows = new ArrayList<>();
+  private final List<Arriving> rows = new ArrayList<>();
 
-  /** Their local writes are based on no row, so the absence of one is not a delete. */
-  private final List<RowImage> absent = new ArrayList<>();
+  private record Arriving(RowImage image, @Nullable RowImage seen) {}
 
   /** Call before any row of the change set is written. */
   UneditedRows(ApplyTransaction tx, MergeTarget target, ChangeSet changes) {
@@ -27,18 +27,15 @@ final class UneditedRows {
     this.target = target;
     for (RowImage image : changes.rows()) {
       if (image.edit().kind() == Edit.Kind.NONE && target.merges(image.table())) {
-        rows.add(image);
         ReplicaRow row = tx.row(image);
-        if (row.pending().isPresent() && target.seen(row).filter(RowImage::tombstone).isPresent()) {
-          absent.add(image);
-        }
+        RowImage seen = row.pending().isPresent() ? target.seen(row).orElse(null) : null;
+        rows.add(new Arriving(image, seen));
       }
     }
   }
 
   /** Call after they are written. */
   void written() {
-    absent.forEach(image -> target.keepSeen(tx.row(image), image.keyOnly()));
-    rows.forEach(image -> PendingRebase.afterUnedited(target, tx.row(image)));
+    rows.forEach(row -> PendingRebase.afterUnedited(target, tx.row(row.image()), row.seen()));
   }
 }
