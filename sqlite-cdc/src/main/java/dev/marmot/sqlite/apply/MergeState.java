@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Waiting;
@@ -89,6 +90,10 @@ public final class MergeState {
   private LogView view() {
     view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
     return view;
+  }
+
+  ChangeLog changeLog() {
+    return tracker.changeLog();
   }
 
   MergePolicy policy() {

@@ -182,7 +182,7 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
 
   @Override
   public boolean passChildren(RowImage displaced, RowImage survivor) {
-    return survivor.edit().kind() != Edit.Kind.NONE
+    return (survivor.edit().kind() != Edit.Kind.NONE || state().policy().merges(survivor.table()))
         && isReferenced(survivor)
         && (displaced.values().equals(survivor.values())
             || state().policy().says(PolicyRule.Kind.FOLLOW, survivor.table()));

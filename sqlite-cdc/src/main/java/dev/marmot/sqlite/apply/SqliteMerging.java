@@ -212,6 +212,12 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public void forgetLocalWrites(ReplicaRow row) {
+    if (row instanceof TableRow stored) {
+      stored
+          .logged()
+          .ifPresent(
+              seq -> in.open().run("mark lost writes", () -> state.changeLog().markLost(seq)));
+    }
     state.lost().add(row.image().keyHash());
   }
 
@@ -225,8 +231,7 @@ final class SqliteMerging implements MergeTarget {
     return true;
   }
 
-  @Override
-  public boolean hasLostLocalWrites(ReplicaRow row) {
+  private boolean hasLostLocalWrites(ReplicaRow row) {
     return state.lost().contains(row.image().keyHash());
   }
 

@@ -26,6 +26,7 @@ public final class ChangeLog implements AutoCloseable {
   private final Query heldBack;
   private final Query cause;
   private final Query cancel;
+  private final Query lose;
   private final int width;
   private final PossibleDeletes possible;
 
@@ -39,6 +40,10 @@ public final class ChangeLog implements AutoCloseable {
             connection, select + " IN (SELECT seq FROM main.__marmot_held_back) ORDER BY seq");
     this.cause = new Query(connection, "SELECT tbl FROM main.__marmot_change_log WHERE seq=?1");
     this.cancel = new Query(connection, "UPDATE main.__marmot_change_log SET tbl=0 WHERE seq=?1");
+    this.lose =
+        new Query(
+            connection,
+            "UPDATE main.__marmot_change_log SET mark=" + HookSql.LOST_MARK + " WHERE seq=?1");
     this.width = width;
   }
 
@@ -242,9 +247,27 @@ public final class ChangeLog implements AutoCloseable {
         : Hooks.NO_TABLE;
   }
 
-  /** Whether a row of the log, which names a table, says that its row was deleted. */
-  public boolean isDelete(Query.Row row, Cause cause) throws SQLException {
-    return cause.table() >= HookSql.POSSIBLE || row.number(3 + width) >= HookSql.DELETED / 2;
+  /** What a row of the log, which names a table, says of the row under its key. */
+  public enum Effect {
+    WRITTEN,
+    DELETED,
+    /** Another node's write has replaced all that was written here up to then. */
+    LOST
+  }
+
+  public Effect effect(Query.Row row, Cause cause) throws SQLException {
+    long mark = row.number(3 + width);
+    if (mark < -HookSql.DELETED) {
+      return Effect.LOST;
+    }
+    return cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2
+        ? Effect.DELETED
+        : Effect.WRITTEN;
+  }
+
+  /** Gives one row of the log the effect {@link Effect#LOST}. */
+  public void markLost(long seq) throws SQLException {
+    lose.bind(1, seq).update();
   }
 
   public PossibleDeletes possibleDeletes() {
@@ -323,6 +346,7 @@ public final class ChangeLog implements AutoCloseable {
     heldBack.close();
     cause.close();
     cancel.close();
+    lose.close();
   }
 
   /** Looks at one row; says whether it wants more. */

@@ -44,6 +44,9 @@ public final class HookSql {
   /** Added to the {@code mark} of a delete. Marks are compared by their low 32 bits. */
   public static final long DELETED = 1L << 33;
 
+  /** The {@code mark} of a row up to which the writes of its key are lost. */
+  public static final String LOST_MARK = "(mark&4294967295)-" + 2 * DELETED;
+
   public static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
 
   static final String GUARD = "__marmot_guard";

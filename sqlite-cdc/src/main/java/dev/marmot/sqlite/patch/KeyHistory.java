@@ -34,9 +34,6 @@ final class KeyHistory {
   private long newest;
   private boolean deleted;
 
-  /** Writes up to this change log row are lost. */
-  private long forgottenUpTo;
-
   // Change log rows; 0 for none.
   private long insert;
   private long reinsert;
@@ -67,11 +64,14 @@ final class KeyHistory {
   }
 
   /** The next change log row of the key. */
-  void logged(long seq, ChangeLog.Cause cause, boolean delete) {
-    if (cause.resent() || cause.withdrawn()) {
+  void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {
+    if (effect == ChangeLog.Effect.LOST) {
+      forgetWrites();
+    } else if (cause.resent() || cause.withdrawn()) {
       resend = seq;
       forgetImages(); // other nodes may have another row
     } else {
+      boolean delete = effect == ChangeLog.Effect.DELETED;
       insert = cause.inserted() ? seq : insert;
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
@@ -113,13 +113,18 @@ final class KeyHistory {
     }
   }
 
-  /** The row in the file is no longer based on any write up to this change log row. */
-  void forget(long upTo) {
+  /** The row in the file is no longer based on any write so far. */
+  void forget() {
     sent.clear();
-    before = null;
+    forgetWrites();
+  }
+
+  private void forgetWrites() {
     deleted = false;
-    forgottenUpTo = upTo;
-    count();
+    insert = 0;
+    reinsert = 0;
+    resend = 0;
+    forgetImages();
   }
 
   private void count() {
@@ -153,6 +158,9 @@ final class KeyHistory {
     for (Sent version :
         sent.subList(lastIndex(after) + 1, Math.max(lastIndex(after), lastIndex(upTo)) + 1)) {
       RowImage image = version.image();
+      if (image != null && result != null && result.tombstone() && isUpdate(image)) {
+        continue; // it is dropped, as its row is gone
+      }
       if (image == null || !image.edit().isPatch()) {
         result = image;
       } else if (result != null) {
@@ -184,9 +192,7 @@ final class KeyHistory {
     int last = lastIndex(maxSeq);
     if (last < 0) {
       // An earlier process has sent what the log had up to there.
-      return !sent.isEmpty() && sent.get(0).upTo() == 0
-          ? Math.max(forgottenUpTo, maxSeq)
-          : forgottenUpTo;
+      return !sent.isEmpty() && sent.get(0).upTo() == 0 ? maxSeq : 0;
     }
     Sent version = sent.get(last);
     return version.upTo() > 0 ? version.upTo() : Math.min(maxSeq, version.maxSeq());
@@ -225,6 +231,10 @@ final class KeyHistory {
                 ? new Sent(version.maxSeq(), version.upTo(), null)
                 : version);
     count();
+  }
+
+  private static boolean isUpdate(RowImage image) {
+    return image.edit().isPatch() || image.edit().kind() == Edit.Kind.WHOLE;
   }
 
   private static boolean isWholeAfter(Sent version, long applied) {

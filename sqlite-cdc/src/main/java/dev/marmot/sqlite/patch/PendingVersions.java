@@ -115,7 +115,7 @@ final class PendingVersions {
               if (!key.contains(SqliteValue.Null.NULL)) {
                 note(
                     new RowImage(table.shape(), key, List.of(), true, false, table.keyHash(key)),
-                    new Write(table, seq, cause, !cause.inserted() && log.isDelete(row, cause)),
+                    new Write(table, seq, cause, log.effect(row, cause)),
                     source);
               }
             }
@@ -126,7 +126,8 @@ final class PendingVersions {
     scanned = Math.max(scanned, newest);
   }
 
-  private record Write(TrackedTable table, long seq, ChangeLog.Cause cause, boolean delete) {}
+  private record Write(
+      TrackedTable table, long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {}
 
   private void note(RowImage key, Write write, Source source) throws SQLException {
     KeyHistory history = get(write.table(), key.keyHash());
@@ -139,7 +140,7 @@ final class PendingVersions {
       untrackedUpTo = write.seq();
       return;
     }
-    next.logged(write.seq(), write.cause(), write.delete());
+    next.logged(write.seq(), write.cause(), write.effect());
     keys.put(key.keyHash(), next);
     bytes += next.bytes();
   }
@@ -183,7 +184,7 @@ final class PendingVersions {
   void forget(long keyHash) {
     KeyHistory history = keys.get(keyHash);
     if (history != null) {
-      change(history, () -> history.forget(scanned));
+      change(history, history::forget);
     }
   }
 

@@ -93,6 +93,7 @@ public final class RowEdits {
       return whole(
           row,
           reinserted
+              || (kept.size() == 2 && kept.get(1).tombstone())
               || history.insertsAfter(afterSeq)
               || row.ownership() != RowImage.KeyOwnership.NONE);
     }
@@ -119,7 +120,7 @@ public final class RowEdits {
     if (!row.over()) {
       return history.at(upTo);
     }
-    return kept.size() == 2 && kept.get(1).shape().equals(row.shape())
+    return kept.size() == 2 && (kept.get(1).tombstone() || kept.get(1).shape().equals(row.shape()))
         ? history.advance(kept.get(1), versions.applied(), upTo)
         : null;
   }

@@ -70,7 +70,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
       row.unhide();
     }
-    if (resolved.sent().edit().replaces() && (!local.inserts() || target.hasLostLocalWrites(row))) {
+    if (resolved.sent().edit().replaces() && !local.inserts()) {
       replaced(row, local, applying.changes().origin(), applying.position());
     } else if (resolved.sent().edit().replaces()) {
       target.keepSeen(row, row.image().keyOnly()); // so it neither patches nor deletes another row
@@ -190,13 +190,10 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
    * @param seen on which the local writes were based; if on no row, an absent one is not a delete
    */
   static void afterUnedited(MergeTarget target, ReplicaRow row, @Nullable RowImage seen) {
-    if (seen != null && seen.tombstone()) {
-      target.keepSeen(row, row.image().keyOnly());
-    }
-    if (row.pending().isPresent()
-        && row.stored().isPresent()
-        && target.keeps(MergeRule.UNEDITED_REPLACES)) {
-      target.forgetLocalWrites(row);
+    if ((seen != null && seen.tombstone())
+        || (row.pending().isPresent()
+            && row.stored().isPresent()
+            && target.keeps(MergeRule.UNEDITED_REPLACES))) {
       target.keepSeen(row, row.image().keyOnly());
     }
   }

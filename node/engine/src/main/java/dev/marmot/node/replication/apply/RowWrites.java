@@ -30,7 +30,9 @@ record RowWrites(
    */
   void write(List<Step> steps, List<ReplicaRow> claims) {
     List<Step> left = new ArrayList<>(steps.size());
-    for (Step step : steps) {
+    boolean reveals = steps.stream().anyMatch(Step::revealsUniqueValues);
+    for (Step planned : steps) {
+      Step step = reveals && planned.claims() ? planned.written() : planned;
       try {
         makeRoom(step);
         left.add(step);
@@ -92,7 +94,7 @@ record RowWrites(
    */
   private Step present(Step step) {
     return step.unchanged() && collisions.anyDisplaced() && step.row().stored().isEmpty()
-        ? new Step(step.row(), step.pending(), step.own(), false, step.claims())
+        ? step.written()
         : step;
   }
 
@@ -141,6 +143,15 @@ record RowWrites(
    * @param claims whether its unique values are new to the ordered row, so that it displaces others
    */
   record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged, boolean claims) {
+    Step written() {
+      return new Step(row, pending, own, false, claims);
+    }
+
+    /** Whether it brings a shadowed row, which must not find the rows that displace it stored. */
+    boolean revealsUniqueValues() {
+      return own && !(claims || pending || unchanged) && row.hasUniqueIndexes();
+    }
+
     /** Whether it is written in any case, and displaces nothing. */
     boolean isPlainWrite() {
       return !(pending
