@@ -19,6 +19,9 @@ public record ColumnGroups(
     List<Integer> counters,
     Set<Integer> unique,
     boolean hasUniqueIndexes) {
+  private static final Comparator<Edit.Former> BY_COLUMN =
+      Comparator.comparingInt(Edit.Former::column);
+
   /**
    * A local row that has taken in other nodes' writes.
    *
@@ -31,7 +34,8 @@ public record ColumnGroups(
   public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
     List<Edit.Former> former = new ArrayList<>(2);
     boolean claims = false;
-    for (List<Integer> group : groups) {
+    for (int i = 0; i < groups.size(); i++) {
+      List<Integer> group = groups.get(i);
       if (differ(group, before, after)) {
         for (int column : group) {
           former.add(new Edit.Former(column, before.get(column), false));
@@ -44,7 +48,7 @@ public record ColumnGroups(
         former.add(new Edit.Former(column, before.get(column), true));
       }
     }
-    former.sort(Comparator.comparingInt(Edit.Former::column));
+    former.sort(BY_COLUMN);
     Edit.Kind unclaimed = hasUniqueIndexes ? Edit.Kind.PATCH_KEEPING_UNIQUE : Edit.Kind.PATCH;
     return new Edit(claims ? Edit.Kind.PATCH_SETTING_UNIQUE : unclaimed, former);
   }
@@ -78,7 +82,8 @@ public record ColumnGroups(
   private static boolean differ(
       List<Integer> group, List<SqliteValue> one, List<SqliteValue> other) {
     for (int i = 0; i < group.size(); i++) {
-      if (!one.get(group.get(i)).equals(other.get(group.get(i)))) {
+      int column = group.get(i);
+      if (!one.get(column).equals(other.get(column))) {
         return true;
       }
     }

@@ -61,7 +61,7 @@ public record Edit(Kind kind, List<Former> former) {
 
   /** The same columns, with NULL for their former values. */
   public Edit withoutValues() {
-    if (former.isEmpty()) {
+    if (!hasValues()) {
       return this;
     }
     Former[] columns = new Former[former.size()];
@@ -70,6 +70,26 @@ public record Edit(Kind kind, List<Former> former) {
           new Former(former.get(i).column(), SqliteValue.Null.NULL, former.get(i).counter());
     }
     return new Edit(kind, List.of(columns));
+  }
+
+  /** Whether both are of one kind, and change the same columns in the same way. */
+  public boolean hasColumnsOf(Edit other) {
+    boolean same = kind == other.kind && former.size() == other.former.size();
+    for (int i = 0; same && i < former.size(); i++) {
+      Former one = former.get(i);
+      Former two = other.former.get(i);
+      same = one.column() == two.column() && one.counter() == two.counter();
+    }
+    return same;
+  }
+
+  private boolean hasValues() {
+    for (int i = 0; i < former.size(); i++) {
+      if (!(former.get(i).value() instanceof SqliteValue.Null)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   public boolean isPatch() {

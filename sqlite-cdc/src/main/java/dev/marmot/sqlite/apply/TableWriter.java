@@ -22,6 +22,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -259,7 +260,7 @@ public final class TableWriter implements AutoCloseable {
     Upsert upsert = upserts.of(first);
     List<SqliteValue> values = new ArrayList<>();
     for (RowImage image : images) {
-      if (!image.shape().equals(first)) {
+      if (!Objects.equals(image.shape(), first)) { // quicker where it is the same object
         return false;
       }
       values.addAll(upsert.given(image));

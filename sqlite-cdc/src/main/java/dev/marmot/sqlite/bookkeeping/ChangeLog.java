@@ -239,8 +239,21 @@ public final class ChangeLog implements AutoCloseable {
     tail.bind(1, after).whileTrue(row -> visitor.visit(row.number(0), table(row), row));
   }
 
+  /** The same for a visitor that asks how each row came about. */
+  public void tailWithCauses(long after, CauseVisitor visitor) throws SQLException {
+    tail.bind(1, after)
+        .whileTrue(
+            row -> {
+              long logged = row.number(1);
+              return visitor.visit(row.number(0), table(row, logged), new Cause(logged), row);
+            });
+  }
+
   private long table(Query.Row row) throws SQLException {
-    long logged = row.number(1);
+    return table(row, row.number(1));
+  }
+
+  private long table(Query.Row row, long logged) throws SQLException {
     long number = Math.abs(logged) % HookSql.RESENT;
     return logged < HookSql.POSSIBLE || possible.isDelete(number, row.number(0))
         ? number
@@ -347,6 +360,11 @@ public final class ChangeLog implements AutoCloseable {
     cause.close();
     cancel.close();
     lose.close();
+  }
+
+  /** A {@link Visitor} that is also told the cause. */
+  public interface CauseVisitor {
+    boolean visit(long seq, long table, Cause cause, Query.Row row) throws SQLException;
   }
 
   /** Looks at one row; says whether it wants more. */

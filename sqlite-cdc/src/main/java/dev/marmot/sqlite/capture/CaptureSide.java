@@ -248,7 +248,7 @@ public final class CaptureSide implements AutoCloseable {
       throws SQLException {
     setBack.run(state, newestSeq.number(0), seqFloor);
     Tail tail = new Tail(limits);
-    tracker.changeLog().tail(afterSeq, tail::add);
+    tracker.changeLog().tailWithCauses(afterSeq, tail::add);
     if (tail.newest == 0) {
       return Optional.empty();
     }
@@ -344,7 +344,8 @@ public final class CaptureSide implements AutoCloseable {
       this.limits = limits;
     }
 
-    private boolean add(long seq, long id, Query.Row row) throws SQLException {
+    private boolean add(long seq, long id, ChangeLog.Cause cause, Query.Row row)
+        throws SQLException {
       if (seq > limits.maxSeq()) {
         complete = false;
         return false;
@@ -366,7 +367,6 @@ public final class CaptureSide implements AutoCloseable {
             return false;
           }
           keyBytes += before == null ? rowKey.canonical().length : 0;
-          ChangeLog.Cause cause = ChangeLog.cause(row);
           boolean inserted = before == null ? cause.inserted() : before.inserted();
           boolean resent = cause.resent() && (before == null || before.resent());
           boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());

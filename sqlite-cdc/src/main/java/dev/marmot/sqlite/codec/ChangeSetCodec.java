@@ -5,6 +5,7 @@ import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.CodedOutputStream;
 import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.TableRows;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
 import java.io.IOException;
@@ -108,9 +109,12 @@ public final class ChangeSetCodec {
   /** The rows without their values, in the order in which a frame of them is decoded. */
   public static List<RowImage> outlines(List<RowImage> rows) {
     List<RowImage> outlines = new ArrayList<>(rows.size());
+    Edit shared = Edit.NONE; // the rows of a bulk update mostly have one
     for (List<RowImage> same : byShape(rows)) {
       for (int i = 0; i < same.size(); i++) {
-        outlines.add(same.get(i).with(List.of()));
+        RowImage row = same.get(i);
+        shared = row.edit().hasColumnsOf(shared) ? shared : row.edit().withoutValues();
+        outlines.add(row.with(List.of(), shared));
       }
     }
     return outlines;

@@ -19,11 +19,15 @@ final class RowEncoder {
   /** No field has a number above 15. */
   private static final long TAG_BYTES = 1;
 
+  /** Smaller numbers take one byte. */
+  private static final long ONE_BYTE = 128;
+
   private RowEncoder() {}
 
   /** The bytes that a field takes whose content has so many. */
   static long fieldSize(long content) {
-    return TAG_BYTES + CodedOutputStream.computeUInt64SizeNoTag(content) + content;
+    int length = content < ONE_BYTE ? 1 : CodedOutputStream.computeUInt64SizeNoTag(content);
+    return TAG_BYTES + length + content;
   }
 
   /** Begins a field whose content has so many bytes. */
@@ -64,7 +68,7 @@ final class RowEncoder {
 
   private static long size(List<SqliteValue> values) {
     long size = 0;
-    for (int i = 0; i < values.size(); i++) {
+    for (int i = 0, count = values.size(); i < count; i++) {
       size += fieldSize(size(values.get(i)));
     }
     return size;
@@ -108,24 +112,28 @@ final class RowEncoder {
       out.writeUInt32(Row.CHANGED_FIELD_NUMBER, changed(former.get(i)));
     }
     for (int i = 0; i < former.size(); i++) {
-      write(out, Row.FORMER_FIELD_NUMBER, List.of(former.get(i).value()));
+      write(out, Row.FORMER_FIELD_NUMBER, former.get(i).value());
     }
   }
 
   private static void write(CodedOutputStream out, int number, List<SqliteValue> values)
       throws IOException {
-    for (int i = 0; i < values.size(); i++) {
-      SqliteValue value = values.get(i);
-      beginField(out, number, size(value));
-      if (value instanceof SqliteValue.Int integer) {
-        out.writeSInt64(Value.INTEGER_FIELD_NUMBER, integer.value());
-      } else if (value instanceof SqliteValue.Text text) {
-        out.writeByteArray(Value.TEXT_FIELD_NUMBER, text.bytes());
-      } else if (value instanceof SqliteValue.Blob blob) {
-        out.writeByteArray(Value.BLOB_FIELD_NUMBER, blob.bytes());
-      } else if (value instanceof SqliteValue.Real real) {
-        out.writeFixed64(Value.REAL_BITS_FIELD_NUMBER, Double.doubleToRawLongBits(real.value()));
-      }
+    for (int i = 0, count = values.size(); i < count; i++) {
+      write(out, number, values.get(i));
+    }
+  }
+
+  private static void write(CodedOutputStream out, int number, SqliteValue value)
+      throws IOException {
+    beginField(out, number, size(value));
+    if (value instanceof SqliteValue.Int integer) {
+      out.writeSInt64(Value.INTEGER_FIELD_NUMBER, integer.value());
+    } else if (value instanceof SqliteValue.Text text) {
+      out.writeByteArray(Value.TEXT_FIELD_NUMBER, text.bytes());
+    } else if (value instanceof SqliteValue.Blob blob) {
+      out.writeByteArray(Value.BLOB_FIELD_NUMBER, blob.bytes());
+    } else if (value instanceof SqliteValue.Real real) {
+      out.writeFixed64(Value.REAL_BITS_FIELD_NUMBER, Double.doubleToRawLongBits(real.value()));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** Cuts the rows of a change set into pieces for the data shards. Pure functions. */
 public final class Slicer {
@@ -25,21 +26,29 @@ public final class Slicer {
   /** The pieces, of about this size instead. */
   public static List<List<RowImage>> slice(List<RowImage> rows, int pieceBytes) {
     List<List<RowImage>> pieces = new ArrayList<>();
+    var unused = slice(rows, pieceBytes, pieces::add);
+    return pieces;
+  }
+
+  /** Hands them over one by one, and returns the {@link #rawBytes} of all. */
+  public static long slice(List<RowImage> rows, int pieceBytes, Consumer<List<RowImage>> pieces) {
+    long all = 0;
     int from = 0;
     long size = 0;
     for (int i = 0; i < rows.size(); i++) {
       long row = rawBytes(rows.get(i));
       if (i > from && size + row > pieceBytes) {
-        pieces.add(rows.subList(from, i));
+        pieces.accept(rows.subList(from, i));
         from = i;
         size = 0;
       }
       size += row;
+      all += row;
     }
     if (from < rows.size()) {
-      pieces.add(rows.subList(from, rows.size()));
+      pieces.accept(rows.subList(from, rows.size()));
     }
-    return pieces;
+    return all;
   }
 
   /** The same for several rows. */
@@ -63,7 +72,7 @@ public final class Slicer {
 
   private static long bytes(List<SqliteValue> values) {
     long size = 0;
-    for (int i = 0; i < values.size(); i++) {
+    for (int i = 0, count = values.size(); i < count; i++) {
       size += VALUE_OVERHEAD + bytes(values.get(i));
     }
     return size;

@@ -39,14 +39,14 @@ public final class CastQuery implements AutoCloseable {
     if (query == null || !fits(values)) {
       query = form(values);
     }
-    for (int i = 0; i < values.size(); i++) {
+    for (int i = 0, count = values.size(); i < count; i++) {
       query.bind(i + 1, values.get(i));
     }
     return query;
   }
 
   private boolean fits(List<SqliteValue> values) {
-    for (int i = 0; i < values.size(); i++) {
+    for (int i = 0, count = values.size(); i < count; i++) {
       SqliteValue value = values.get(i);
       if (value != SqliteValue.Null.NULL
           && (lastKinds.get(2 * i) != value instanceof SqliteValue.Text

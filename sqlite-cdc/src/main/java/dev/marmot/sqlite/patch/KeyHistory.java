@@ -4,9 +4,10 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,21 +16,31 @@ import org.jspecify.annotations.Nullable;
  * Guarded by the lock of {@link BeforeImages}.
  */
 final class KeyHistory {
-  /** About what the objects of a key, of an image and of one value take on the heap. */
-  private static final int KEY_BYTES = 200;
+  /** About what the objects of a key, of a version and of an array take on the heap. */
+  private static final int KEY_BYTES = 120;
 
-  private static final int IMAGE_BYTES = 120;
-  private static final int VALUE_BYTES = 32;
+  private static final int VERSION_BYTES = 56;
+  private static final int ARRAY_BYTES = 20;
 
   /**
    * @param maxSeq of the change set
    * @param upTo newest change log row whose write the image contains
    */
-  private record Sent(long maxSeq, long upTo, @Nullable RowImage image) {}
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Sent(long maxSeq, long upTo, byte @Nullable [] image) {
+    Sent unknown() {
+      return new Sent(maxSeq, upTo, null);
+    }
+  }
+
+  // Its neighbours in the HistoryQueue.
+  @Nullable KeyHistory earlier;
+  @Nullable KeyHistory later;
 
   private TrackedTable table;
-  private final List<Sent> sent = new ArrayList<>(1);
-  private @Nullable RowImage before;
+  private final long keyHash;
+  private List<Sent> sent = List.of();
+  private byte @Nullable [] before;
   private long bytes = KEY_BYTES;
   private long newest;
   private boolean deleted;
@@ -39,16 +50,33 @@ final class KeyHistory {
   private long reinsert;
   private long resend;
 
-  KeyHistory(TrackedTable table, @Nullable RowImage before) {
+  KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
     this.table = table;
-    this.before = before;
-    bytes += bytes(before);
+    this.keyHash = keyHash;
+    this.before = pack(before);
+    bytes += bytes(this.before);
   }
 
-  static long bytes(@Nullable RowImage image) {
-    return image == null
-        ? 0
-        : IMAGE_BYTES + Slicer.rawBytes(image) + (long) VALUE_BYTES * image.values().size();
+  private static byte @Nullable [] pack(@Nullable RowImage image) {
+    return image == null ? null : PackedRows.pack(image);
+  }
+
+  private @Nullable RowImage unpack(byte @Nullable [] image) {
+    if (image == null) {
+      return null;
+    }
+    RowImage row = PackedRows.unpack(image, table.shape(), keyHash);
+    return PackedRows.hasOnlyChanges(image)
+        ? PackedRows.complete(row, Objects.requireNonNull(unpack(before)))
+        : row;
+  }
+
+  private static long bytes(byte @Nullable [] image) {
+    return image == null ? 0 : ARRAY_BYTES + image.length;
+  }
+
+  long keyHash() {
+    return keyHash;
   }
 
   TrackedTable table() {
@@ -87,35 +115,58 @@ final class KeyHistory {
 
   private void forgetImages() {
     before = null;
-    sent.replaceAll(version -> new Sent(version.maxSeq(), version.upTo(), null));
+    replace(Sent::unknown);
+  }
+
+  private void replace(UnaryOperator<Sent> change) {
+    sent = sent.stream().map(change).toList();
     count();
   }
 
-  /** A version was captured, or may have been. */
-  void sent(long maxSeq, long upTo, @Nullable RowImage image) {
-    sent.add(new Sent(maxSeq, upTo, image));
-    bytes += image == null ? VALUE_BYTES : bytes(image);
+  /**
+   * A version was captured, or may have been.
+   *
+   * @param follows whether a patch was found by comparing with the newest version here
+   */
+  void sent(long maxSeq, long upTo, @Nullable RowImage image, boolean follows) {
+    Sent version =
+        new Sent(
+            maxSeq,
+            upTo,
+            image != null && follows && sent.isEmpty() && isPatchOfBefore(image)
+                ? PackedRows.packChanges(image)
+                : pack(image));
+    if (sent.isEmpty()) {
+      sent = List.of(version);
+    } else {
+      sent = new ArrayList<>(sent);
+      sent.add(version);
+    }
+    bytes += VERSION_BYTES + bytes(version.image());
+  }
+
+  private boolean isPatchOfBefore(RowImage image) {
+    return before != null && image.edit().isPatch() && !image.tombstone();
   }
 
   /** What was captured after this change log row will never be ordered. */
   void dropAfter(long maxSeq) {
-    sent.removeIf(version -> version.maxSeq() > maxSeq && version.image() != null);
-    sent.replaceAll(version -> version.maxSeq() > maxSeq ? new Sent(maxSeq, 0, null) : version);
-    count();
+    sent = sent.stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList();
+    replace(version -> version.maxSeq() > maxSeq ? new Sent(maxSeq, 0, null) : version);
   }
 
   /** Keeps only the newest of the versions that are applied. */
   void compact(long applied) {
     int last = lastIndex(applied);
     if (last > 0) {
-      sent.subList(0, last).clear();
+      sent = List.copyOf(sent.subList(last, sent.size()));
       count();
     }
   }
 
   /** The row in the file is no longer based on any write so far. */
   void forget() {
-    sent.clear();
+    sent = List.of();
     forgetWrites();
   }
 
@@ -129,7 +180,7 @@ final class KeyHistory {
 
   private void count() {
     bytes = KEY_BYTES + bytes(before);
-    sent.forEach(version -> bytes += Math.max(VALUE_BYTES, bytes(version.image())));
+    sent.forEach(version -> bytes += VERSION_BYTES + bytes(version.image()));
   }
 
   private int lastIndex(long maxSeq) {
@@ -145,7 +196,7 @@ final class KeyHistory {
    */
   @Nullable RowImage at(long maxSeq) {
     int last = lastIndex(maxSeq);
-    return last < 0 ? before : sent.get(last).image();
+    return unpack(last < 0 ? before : sent.get(last).image());
   }
 
   /** Applies the change sets in a range of the change log to a row. */
@@ -157,7 +208,7 @@ final class KeyHistory {
     RowImage result = row;
     for (Sent version :
         sent.subList(lastIndex(after) + 1, Math.max(lastIndex(after), lastIndex(upTo)) + 1)) {
-      RowImage image = version.image();
+      RowImage image = unpack(version.image());
       if (image != null && result != null && result.tombstone() && isUpdate(image)) {
         continue; // it is dropped, as its row is gone
       }
@@ -218,19 +269,14 @@ final class KeyHistory {
   boolean sendsInsertAfter(long applied) {
     return sent.stream()
         .filter(version -> isWholeAfter(version, applied))
-        .map(Sent::image)
+        .map(version -> unpack(version.image()))
         .anyMatch(
             image -> image != null && !image.tombstone() && image.edit().kind() != Edit.Kind.WHOLE);
   }
 
   /** The row in the file is no longer based on such a version alone. */
   void rebased(long applied) {
-    sent.replaceAll(
-        version ->
-            isWholeAfter(version, applied)
-                ? new Sent(version.maxSeq(), version.upTo(), null)
-                : version);
-    count();
+    replace(version -> isWholeAfter(version, applied) ? version.unknown() : version);
   }
 
   private static boolean isUpdate(RowImage image) {
@@ -238,7 +284,7 @@ final class KeyHistory {
   }
 
   private static boolean isWholeAfter(Sent version, long applied) {
-    RowImage image = version.image();
-    return version.maxSeq() > applied && image != null && !image.edit().isPatch();
+    byte[] image = version.image();
+    return version.maxSeq() > applied && image != null && !PackedRows.isPatch(image);
   }
 }

@@ -5,10 +5,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +23,7 @@ final class PendingVersions {
   private final long mostBytes;
   private final Map<TrackedTable.Signature, TrackedTable> declarations = new HashMap<>();
 
-  /** By key hash, in the order of their newest change log rows. */
-  private Map<Long, KeyHistory> keys = new LinkedHashMap<>();
-
+  private HistoryQueue keys = new HistoryQueue();
   private long bytes;
   private long scanned;
   private long applied;
@@ -69,8 +64,8 @@ final class PendingVersions {
     return scanned;
   }
 
-  Collection<KeyHistory> all() {
-    return keys.values();
+  List<KeyHistory> all() {
+    return keys.stream().toList();
   }
 
   @Nullable TrackedTable table(LogView view, long number) throws SQLException {
@@ -92,7 +87,7 @@ final class PendingVersions {
 
   /** Forgets all; the next scan begins at the oldest pending row of the log. */
   void restart() {
-    keys = new LinkedHashMap<>();
+    keys = new HistoryQueue();
     bytes = 0;
     scanned = applied;
     untrackedUpTo = 0;
@@ -105,13 +100,12 @@ final class PendingVersions {
       untrackedUpTo = newest;
     } else if (newest > scanned) {
       ChangeLog log = view.log();
-      log.tail(
+      log.tailWithCauses(
           scanned,
-          (seq, number, row) -> {
+          (seq, number, cause, row) -> {
             TrackedTable table = table(view, number);
             if (table != null && table.merges(policy)) {
               List<SqliteValue> key = log.key(row, RowReader.keyArity(table.schema()));
-              ChangeLog.Cause cause = ChangeLog.cause(row);
               if (!key.contains(SqliteValue.Null.NULL)) {
                 note(
                     new RowImage(table.shape(), key, List.of(), true, false, table.keyHash(key)),
@@ -131,28 +125,30 @@ final class PendingVersions {
 
   private void note(RowImage key, Write write, Source source) throws SQLException {
     KeyHistory history = get(write.table(), key.keyHash());
-    KeyHistory next = history == null && bytes < mostBytes ? begin(key, write, source) : history;
     if (history != null) {
-      keys.remove(key.keyHash());
+      keys.moveToEnd(history);
       bytes -= history.bytes();
-    }
-    if (next == null) {
+    } else if (bytes < mostBytes) {
+      history = begin(key, write, source);
+      keys.add(history);
+    } else {
       untrackedUpTo = write.seq();
       return;
     }
-    next.logged(write.seq(), write.cause(), write.effect());
-    keys.put(key.keyHash(), next);
-    bytes += next.bytes();
+    history.logged(write.seq(), write.cause(), write.effect());
+    bytes += history.bytes();
   }
 
   private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {
     if (applied >= untrackedUpTo && source.precedes(write.seq(), write.table())) {
       return new KeyHistory(
-          write.table(), write.cause().created() ? key : source.find(write.table(), key));
+          write.table(),
+          key.keyHash(),
+          write.cause().created() ? key : source.find(write.table(), key));
     }
-    KeyHistory history = new KeyHistory(write.table(), null);
+    KeyHistory history = new KeyHistory(write.table(), key.keyHash(), null);
     if (applied < untrackedUpTo || write.seq() <= captured) {
-      history.sent(captured, 0, null); // earlier writes may be in flight
+      history.sent(captured, 0, null, false); // earlier writes may be in flight
     }
     return history;
   }
@@ -160,7 +156,7 @@ final class PendingVersions {
   /** A capture begins after this change log row. */
   void capturesAfter(long maxSeq) {
     if (maxSeq < captured) {
-      keys.values().forEach(history -> change(history, () -> history.dropAfter(maxSeq)));
+      keys.stream().forEach(history -> change(history, () -> history.dropAfter(maxSeq)));
     }
     captured = maxSeq;
   }
@@ -174,10 +170,10 @@ final class PendingVersions {
    * Beyond the limit, only keys that have a history already keep their images, up to twice the
    * limit.
    */
-  void sent(KeyHistory history, RowImage image) {
+  void sent(KeyHistory history, RowImage image, boolean follows) {
     bytes -= history.bytes();
     history.compact(applied);
-    history.sent(captured, scanned, bytes < 2 * mostBytes ? image : null);
+    history.sent(captured, scanned, bytes < 2 * mostBytes ? image : null, follows);
     bytes += history.bytes();
   }
 
@@ -205,15 +201,6 @@ final class PendingVersions {
   void applied(long maxSeq) {
     applied = maxSeq;
     scanned = Math.max(scanned, maxSeq);
-    Iterator<KeyHistory> oldestFirst = keys.values().iterator();
-    while (oldestFirst.hasNext()) {
-      KeyHistory history = oldestFirst.next();
-      if (history.newest() > maxSeq) {
-        return;
-      }
-      bytes -= history.bytes();
-      oldestFirst.remove();
-    }
-    keys = new LinkedHashMap<>(); // gives the table of a large map back
+    bytes -= keys.removeUpTo(maxSeq);
   }
 }

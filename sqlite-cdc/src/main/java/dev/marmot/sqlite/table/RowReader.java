@@ -185,7 +185,11 @@ public final class RowReader implements AutoCloseable {
     int seq = size + (schema.keyKind() == KeyKind.DECLARED ? 2 : 1);
     logged
         .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
-        .whileTrue(row -> visitor.visit(row.number(seq), read(row), row.number(size)));
+        .whileTrue(
+            row -> {
+              long bytes = row.number(size);
+              return visitor.visit(row.number(seq), read(row, bytes), bytes);
+            });
   }
 
   /**
@@ -196,13 +200,21 @@ public final class RowReader implements AutoCloseable {
     int size = keys + schema.columns().size();
     range
         .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
-        .whileTrue(row -> visitor.visit(row.number(0), read(row), row.number(size)));
+        .whileTrue(
+            row -> {
+              long bytes = row.number(size);
+              StoredRow found = read(row, bytes);
+              return visitor.visit(((SqliteValue.Int) found.key().get(0)).value(), found, bytes);
+            });
   }
 
   /** The row under the cursor of a query that begins with {@link #selectAll}. */
   public StoredRow read(Query.Row row) throws SQLException {
+    return read(row, row.number(keys + schema.columns().size()));
+  }
+
+  private StoredRow read(Query.Row row, long bytes) throws SQLException {
     int columns = schema.columns().size();
-    long bytes = row.number(keys + columns);
     long rowid = schema.keyKind() == KeyKind.DECLARED ? row.number(keys + columns + 1) : 0;
     List<SqliteValue> key = row.values(0, keys);
     return bytes > mostBytes

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.schema.NameIds;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -17,8 +18,8 @@ import java.util.Map;
  * <p>They are kept with the moves, under the negative of the node's id.
  */
 final class InsertedKeys {
-  private static final long ANY = 0;
-  private static final long IN_FOREIGN_BLOCK = 1;
+  private static final int ANY = 0;
+  private static final int IN_FOREIGN_BLOCK = 1;
 
   private record Place(int origin, long table, long kind) {}
 
@@ -35,16 +36,23 @@ final class InsertedKeys {
   void add(ChangeSet changes) {
     TableShape shape = null;
     long table = 0;
-    for (RowImage image : changes.rows()) {
+    long[] largest = {Long.MIN_VALUE, Long.MIN_VALUE};
+    // Keys mostly ascend, so from the end few of them need the map.
+    for (int i = changes.rows().size() - 1; i >= 0; i--) {
+      RowImage image = changes.rows().get(i);
       if (image.ownership() != RowImage.KeyOwnership.NONE && image.rowid().isPresent()) {
         if (!image.shape().equals(shape)) {
           shape = image.shape();
           table = NameIds.table(shape);
+          Arrays.fill(largest, Long.MIN_VALUE);
         }
         long key = image.rowid().getAsLong();
-        unwritten.merge(new Place(changes.origin(), table, ANY), key, Math::max);
-        if (image.ownership() == RowImage.KeyOwnership.FOREIGN) {
-          unwritten.merge(new Place(changes.origin(), table, IN_FOREIGN_BLOCK), key, Math::max);
+        int last = image.ownership() == RowImage.KeyOwnership.FOREIGN ? IN_FOREIGN_BLOCK : ANY;
+        for (int kind = ANY; kind <= last; kind++) {
+          if (key > largest[kind]) {
+            largest[kind] = key;
+            unwritten.merge(new Place(changes.origin(), table, kind), key, Math::max);
+          }
         }
       }
     }

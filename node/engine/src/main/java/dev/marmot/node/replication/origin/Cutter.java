@@ -88,10 +88,9 @@ public final class Cutter {
       addPieces(pieces, schema.toByteString(), 1);
     }
     int schemaChunks = pieces.size();
-    for (List<RowImage> rows : Slicer.slice(captured.rows(), rules.pieceBytes())) {
-      addPieces(pieces, rows);
-      sliced.accept(rows);
-    }
+    long bytes =
+        Slicer.slice(
+            captured.rows(), rules.pieceBytes(), sliced.andThen(rows -> addPieces(pieces, rows)));
     boolean inline =
         pieces.size() == 1
             && pieces.size() > schemaChunks
@@ -115,7 +114,7 @@ public final class Cutter {
       record.setInlineRows(pieces.remove(0).bytes());
     }
     Record done = record.setChunks(pieces.size()).build();
-    InFlight f = new InFlight(id, done, captured.rows().size(), Slicer.rawBytes(captured.rows()));
+    InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
     return f;
   }

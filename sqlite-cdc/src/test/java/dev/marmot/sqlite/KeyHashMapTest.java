@@ -1,4 +1,4 @@
-package dev.marmot.node.replication.apply;
+package dev.marmot.sqlite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

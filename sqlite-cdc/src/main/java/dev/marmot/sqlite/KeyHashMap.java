@@ -1,4 +1,4 @@
-package dev.marmot.node.replication.apply;
+package dev.marmot.sqlite;
 
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * stays just long enough to be copied by the garbage collector. Linear probing (Knuth, The Art of
  * Computer Programming 3, section 6.4, algorithms L and R). Confined to one thread.
  */
-final class KeyHashMap<V> {
+public final class KeyHashMap<V> {
   private static final int FIRST_SLOTS = 16;
 
   /** Drawn, so that nobody can choose keys that crowd one slot. It decides no result. */
@@ -23,11 +23,11 @@ final class KeyHashMap<V> {
   private int shift = Long.numberOfLeadingZeros(FIRST_SLOTS - 1L);
 
   @SuppressWarnings("unchecked") // nothing else is put there
-  @Nullable V get(long hash) {
+  public @Nullable V get(long hash) {
     return (V) values[slot(hash)];
   }
 
-  void put(long hash, V value) {
+  public void put(long hash, V value) {
     int slot = slot(hash);
     size += values[slot] == null ? 1 : 0;
     hashes[slot] = hash;
@@ -38,7 +38,7 @@ final class KeyHashMap<V> {
   }
 
   /** Does nothing where the hash has another value by now. */
-  void remove(long hash, V value) {
+  public void remove(long hash, V value) {
     int free = slot(hash);
     if (!value.equals(values[free])) {
       return;

@@ -1,0 +1,77 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.KeyHashMap;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Histories by key hash, in the order of their newest change log rows. They link each other, which
+ * saves two objects for each key. Guarded by the lock of {@link BeforeImages}.
+ */
+final class HistoryQueue {
+  private KeyHashMap<KeyHistory> byKey = new KeyHashMap<>();
+  private @Nullable KeyHistory first;
+  private @Nullable KeyHistory last;
+
+  @Nullable KeyHistory get(long keyHash) {
+    return byKey.get(keyHash);
+  }
+
+  /** Its key has none yet. */
+  void add(KeyHistory history) {
+    byKey.put(history.keyHash(), history);
+    link(history);
+  }
+
+  void moveToEnd(KeyHistory history) {
+    unlink(history);
+    link(history);
+  }
+
+  /** Removes those whose newest change log row is not behind this one; returns their bytes. */
+  long removeUpTo(long seq) {
+    long bytes = 0;
+    boolean all = last != null && last.newest() <= seq;
+    for (KeyHistory oldest = first; oldest != null && oldest.newest() <= seq; oldest = first) {
+      bytes += oldest.bytes();
+      unlink(oldest);
+      if (!all) {
+        byKey.remove(oldest.keyHash(), oldest);
+      }
+    }
+    if (all) {
+      byKey = new KeyHashMap<>(); // gives the table of a large map back
+    }
+    return bytes;
+  }
+
+  Stream<KeyHistory> stream() {
+    return Stream.iterate(first, Objects::nonNull, history -> history.later);
+  }
+
+  private void link(KeyHistory history) {
+    history.earlier = last;
+    if (last == null) {
+      first = history;
+    } else {
+      last.later = history;
+    }
+    last = history;
+  }
+
+  private void unlink(KeyHistory history) {
+    if (history.earlier == null) {
+      first = history.later;
+    } else {
+      history.earlier.later = history.later;
+    }
+    if (history.later == null) {
+      last = history.earlier;
+    } else {
+      history.later.earlier = history.earlier;
+    }
+    history.earlier = null;
+    history.later = null;
+  }
+}
