@@ -31,7 +31,9 @@ final class Collisions {
     /**
      * It loses: its writer did not know the constraint, and the other row may be older than that.
      */
-    REJECTED
+    REJECTED,
+    /** It keeps unique values that another row of its change set has taken. */
+    DISPLACED
   }
 
   private final ApplyTransaction tx;
@@ -80,6 +82,9 @@ final class Collisions {
       return Outcome.FREE;
     }
     List<ReplicaRow> colliders = stored ? List.of() : row.colliders();
+    if (own && !claims && losesToClaim(row, colliders)) {
+      return Outcome.DISPLACED;
+    }
     boolean outdated = row.predatesConstraint(changes.origin(), changes.base());
     if (outdated && colliders.stream().anyMatch(other -> other.pending().isEmpty())) {
       colliders.forEach(ReplicaRow::resend); // nodes that decide otherwise have displaced them
@@ -110,6 +115,24 @@ final class Collisions {
                       .forEach(before -> displaceHidden(before, row.image())));
     }
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
+  }
+
+  /** Rows that claim are written last, but the origin's file has them already. */
+  private boolean losesToClaim(ReplicaRow row, List<ReplicaRow> colliders) {
+    Optional<RowImage> claim =
+        colliders.stream()
+            .filter(other -> other.pending().isEmpty())
+            .flatMap(
+                other ->
+                    changes.rows().stream().filter(it -> it.keyHash() == other.image().keyHash()))
+            .filter(image -> image.edit().claims())
+            .findFirst();
+    if (claim.isPresent()) {
+      displaced(row.image(), claim.get());
+      left.add(row.image());
+      row.delete();
+    }
+    return claim.isPresent();
   }
 
   /** Logs an image whose outcome is {@link Outcome#REJECTED}, and keeps the row that was there. */

@@ -30,9 +30,7 @@ record RowWrites(
    */
   void write(List<Step> steps, List<ReplicaRow> claims) {
     List<Step> left = new ArrayList<>(steps.size());
-    boolean reveals = steps.stream().anyMatch(Step::revealsUniqueValues);
-    for (Step planned : steps) {
-      Step step = reveals && planned.claims() ? planned.written() : planned;
+    for (Step step : steps) {
       try {
         makeRoom(step);
         left.add(step);
@@ -94,7 +92,7 @@ record RowWrites(
    */
   private Step present(Step step) {
     return step.unchanged() && collisions.anyDisplaced() && step.row().stored().isEmpty()
-        ? step.written()
+        ? new Step(step.row(), step.pending(), step.own(), false, step.claims())
         : step;
   }
 
@@ -112,7 +110,10 @@ record RowWrites(
         displaces
             ? collisions.resolve(row, step.unchanged(), step.claims())
             : Collisions.Outcome.FREE;
-    if (step.pending() || tombstone || step.unchanged()) {
+    if (step.pending()
+        || tombstone
+        || step.unchanged()
+        || outcome == Collisions.Outcome.DISPLACED) {
       return;
     }
     if (outcome == Collisions.Outcome.REJECTED) {
@@ -143,15 +144,6 @@ record RowWrites(
    * @param claims whether its unique values are new to the ordered row, so that it displaces others
    */
   record Step(ReplicaRow row, boolean pending, boolean own, boolean unchanged, boolean claims) {
-    Step written() {
-      return new Step(row, pending, own, false, claims);
-    }
-
-    /** Whether it brings a shadowed row, which must not find the rows that displace it stored. */
-    boolean revealsUniqueValues() {
-      return own && !(claims || pending || unchanged) && row.hasUniqueIndexes();
-    }
-
     /** Whether it is written in any case, and displaces nothing. */
     boolean isPlainWrite() {
       return !(pending

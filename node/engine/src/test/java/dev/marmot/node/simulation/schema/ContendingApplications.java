@@ -107,12 +107,17 @@ final class ContendingApplications {
         old == null
             ? SerialOracle.Verb.INSERT
             : random.nextDouble() < deletes ? SerialOracle.Verb.DELETE : SerialOracle.Verb.UPDATE;
+    int link = old != null || constrained(key).isEmpty() ? 0 : 1 + random.nextInt(3);
     String sql =
         switch (verb) {
-          case INSERT -> insert(key, values);
+          case INSERT -> insert(key, values, link);
           case DELETE -> "DELETE FROM %s WHERE id=%d".formatted(key.table(), key.id());
           case UPDATE -> update(key, Objects.requireNonNull(old), values);
         };
+    // With any trigger SQLite counts violations, so it accepts a new orphan that adopts another.
+    if (link > 0 && key.table().equals("child") && read(file, "tag", "id=" + link).isEmpty()) {
+      return;
+    }
     Map<SerialOracle.Key, Map<String, Long>> children =
         verb == SerialOracle.Verb.DELETE && key.table().equals("tag")
             ? read(file, "child", "tag=" + key.id())
@@ -165,7 +170,7 @@ final class ContendingApplications {
     return key.table().equals("tag") ? "name" : key.table().equals("child") ? "tag" : "";
   }
 
-  private String insert(SerialOracle.Key key, Map<String, Long> values) {
+  private String insert(SerialOracle.Key key, Map<String, Long> values, int linked) {
     List.of("life", "a", "b", "c").forEach(column -> values.put(column, ++fresh));
     values.put("n", 0L);
     String link = constrained(key);
@@ -176,7 +181,7 @@ final class ContendingApplications {
             link.isEmpty() ? "" : "," + link,
             key.id(),
             values.values().stream().map(String::valueOf).collect(Collectors.joining(",")),
-            link.isEmpty() ? "" : "," + (1 + random.nextInt(3)));
+            link.isEmpty() ? "" : "," + linked);
   }
 
   private String update(SerialOracle.Key key, Map<String, Long> old, Map<String, Long> values) {
