@@ -68,9 +68,10 @@ final class Orphans {
       row.send();
       merging.ifPresent(target -> target.forgetLocalWrites(row));
     }
-    while (!found.isEmpty()) {
+    for (int direct = found.size(); !found.isEmpty(); direct--) {
       ReplicaRow child = found.removeFirst();
-      if (child.stored().isPresent() && belongsToEarlier(child, own)) {
+      boolean lostParent = direct <= 0 && merges(child) && !arrives(child);
+      if (child.stored().isPresent() && (lostParent || belongsToEarlier(child, own))) {
         found.addAll(child.dependents());
         remove(child);
       }
@@ -78,13 +79,20 @@ final class Orphans {
   }
 
   private boolean belongsToEarlier(ReplicaRow child, boolean own) {
-    if (child.pending().isPresent()) {
-      return !own;
-    }
+    return child.pending().isPresent()
+        ? !own
+        : !arrives(child) && writer(child) != changes.origin();
+  }
+
+  private boolean merges(ReplicaRow row) {
+    return merging.filter(target -> target.merges(row.image().table())).isPresent();
+  }
+
+  private boolean arrives(ReplicaRow row) {
     if (arriving == null) {
       arriving = changes.rows().stream().map(RowImage::keyHash).collect(Collectors.toSet());
     }
-    return !arriving.contains(child.image().keyHash()) && writer(child) != changes.origin();
+    return arriving.contains(row.image().keyHash());
   }
 
   private int writer(ReplicaRow row) {
@@ -96,11 +104,11 @@ final class Orphans {
     boolean pending = child.pending().isPresent();
     collisions.orphaned(child.image(), pending ? self : writer(child));
     child.delete();
-    if (pending) {
-      // Only the first keeps the key pending if its insert is ordered in this same transaction.
-      merging
-          .filter(target -> target.merges(child.image().table()))
-          .ifPresentOrElse(target -> target.send(child), child::send);
+    if (pending && merges(child)) {
+      // This keeps the key pending even if its insert is ordered in this same transaction.
+      merging.orElseThrow().send(child);
+    } else if (pending) {
+      child.send();
     } else {
       child.resend();
     }

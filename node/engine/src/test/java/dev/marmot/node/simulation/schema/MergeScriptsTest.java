@@ -102,7 +102,8 @@ final class MergeScriptsTest {
             SCHEMA,
             new Random(1),
             node ->
-                node.withWholeTransactions()
+                (script.contains("blocks") ? node.withKeyBlocks() : node)
+                    .withWholeTransactions()
                     .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id)))) {
       for (String line : script) {
         play(cluster, line);
@@ -122,7 +123,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed" -> cluster.rest();
+      case "rest", "feed", "blocks" -> cluster.rest();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {
         cluster.rest();
