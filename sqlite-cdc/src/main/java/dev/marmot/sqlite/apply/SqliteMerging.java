@@ -231,7 +231,8 @@ final class SqliteMerging implements MergeTarget {
     return true;
   }
 
-  private boolean hasLostLocalWrites(ReplicaRow row) {
+  @Override
+  public boolean hasLostLocalWrites(ReplicaRow row) {
     return state.lost().contains(row.image().keyHash());
   }
 

@@ -33,6 +33,7 @@ public final class ConflictLog implements AutoCloseable {
   private final IntSupplier most;
   private final Query add;
   private final Query replace;
+  private final Query image;
   private final Query trim;
   private final Query count;
   private final WriterRetention writers;
@@ -58,6 +59,10 @@ public final class ConflictLog implements AutoCloseable {
         new Query(
             connection,
             "UPDATE main.__marmot_conflict SET image=?5 WHERE id IN (" + ConflictKeys.SAME + ")");
+    image =
+        new Query(
+            connection,
+            "SELECT image FROM main.__marmot_conflict WHERE id IN (" + ConflictKeys.SAME + ")");
     trim =
         new Query(
             connection,
@@ -149,7 +154,24 @@ public final class ConflictLog implements AutoCloseable {
     if (range.isPresent() && !writers.mayBeUnseen(conflict.losing().keyHash(), range.get())) {
       return;
     }
-    var unused = insert(key, conflict, conflict.position());
+    long position = conflict.position();
+    // The change sets of one position can orphan several rows under one key.
+    while (!insert(key, conflict, position)
+        && conflict.reason() == Conflict.Reason.ORPHANED
+        && !hasImage(conflict, position)) {
+      position--;
+    }
+  }
+
+  private boolean hasImage(Conflict conflict, long position) throws SQLException {
+    List<RowImage> images = new ArrayList<>();
+    image
+        .bind(1, position)
+        .bind(2, ConflictKeys.of(conflict.losing()))
+        .bind(3, conflict.reason().name())
+        .bind(4, conflict.losingOrigin())
+        .forEach(row -> images.add(Images.of(row.bytes(0))));
+    return images.stream().anyMatch(it -> it.values().equals(conflict.losing().values()));
   }
 
   /** Adds an entry at the nearest earlier position at which none has its identity. */
@@ -231,7 +253,7 @@ public final class ConflictLog implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     writers.close();
-    for (Query query : List.of(add, replace, trim, count)) {
+    for (Query query : List.of(add, replace, image, trim, count)) {
       query.close();
     }
   }

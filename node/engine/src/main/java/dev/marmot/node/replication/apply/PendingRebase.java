@@ -70,7 +70,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
       row.unhide();
     }
-    if (resolved.sent().edit().replaces() && !local.inserts()) {
+    // A local insert is lost if the foreign one has taken the key from its children.
+    if (resolved.sent().edit().replaces() && (!local.inserts() || target.hasLostLocalWrites(row))) {
       replaced(row, local, applying.changes().origin(), applying.position());
     } else if (resolved.sent().edit().replaces()) {
       target.keepSeen(row, row.image().keyOnly()); // so it neither patches nor deletes another row

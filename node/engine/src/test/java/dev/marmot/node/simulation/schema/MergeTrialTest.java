@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class MergeTrialTest {
   /** In the large ones a repair, or a parent that is inserted twice, removes contested rows. */
-  private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240, 53019};
+  private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240, 53019, 80294};
 
   @TempDir Path directory;
 
