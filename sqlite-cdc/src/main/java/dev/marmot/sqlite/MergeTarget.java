@@ -50,10 +50,9 @@ public interface MergeTarget {
   /**
    * Whether the pending writes of the key may include the insert of a new row.
    *
-   * @param seenKnown whether the row's before-image is known, so that a REPLACE can be told from an
-   *     insert
+   * @param existed whether a row is known to have been there before, which a REPLACE has updated
    */
-  boolean mayInsert(ReplicaRow row, boolean seenKnown);
+  boolean mayInsert(ReplicaRow row, boolean existed);
 
   /** Whether an insert of the row is known to be on its way. */
   boolean sendsInsert(ReplicaRow row);

@@ -170,12 +170,12 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public boolean mayInsert(ReplicaRow row, boolean seenKnown) {
+  public boolean mayInsert(ReplicaRow row, boolean existed) {
     if (hasLostLocalWrites(row)) {
       return false;
     }
     return sendsInsert(row)
-        || recall(rows -> rows.inserts(row.image(), covered, seenKnown))
+        || recall(rows -> rows.inserts(row.image(), covered, existed))
             .orElseGet(() -> hasInserts(row));
   }
 

@@ -78,11 +78,10 @@ public final class RememberedRows {
    * Whether the writes after the change sets up to a change log row insert the row; empty if the
    * key has no history.
    */
-  public Optional<Boolean> inserts(RowImage row, long maxSeq, boolean seenKnown)
-      throws SQLException {
+  public Optional<Boolean> inserts(RowImage row, long maxSeq, boolean existed) throws SQLException {
     return ask(
         row,
-        history -> history.reinsertsAfter(maxSeq) || (!seenKnown && history.insertsAfter(maxSeq)));
+        history -> history.reinsertsAfter(maxSeq) || (!existed && history.insertsAfter(maxSeq)));
   }
 
   /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */

@@ -66,7 +66,7 @@ final class Collisions {
     return displaced;
   }
 
-  /** The stored and deferred rows that were displaced so far. */
+  /** The stored and deferred rows that were displaced or orphaned so far. */
   List<RowImage> left() {
     return left;
   }
@@ -203,6 +203,7 @@ final class Collisions {
 
   /** Logs a row that goes with the row that it references. */
   void orphaned(RowImage image, int writer) {
+    left.add(image);
     remove(new Conflict(image.plain(), writer, changes.origin(), position, Reason.ORPHANED));
   }
 

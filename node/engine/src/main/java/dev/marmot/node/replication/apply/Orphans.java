@@ -68,10 +68,9 @@ final class Orphans {
       row.send();
       merging.ifPresent(target -> target.forgetLocalWrites(row));
     }
-    for (int direct = found.size(); !found.isEmpty(); direct--) {
+    while (!found.isEmpty()) {
       ReplicaRow child = found.removeFirst();
-      boolean lostParent = direct <= 0 && merges(child) && !arrives(child);
-      if (child.stored().isPresent() && (lostParent || belongsToEarlier(child, own))) {
+      if (child.stored().isPresent() && belongsToEarlier(child, own)) {
         found.addAll(child.dependents());
         remove(child);
       }
@@ -79,20 +78,13 @@ final class Orphans {
   }
 
   private boolean belongsToEarlier(ReplicaRow child, boolean own) {
-    return child.pending().isPresent()
-        ? !own
-        : !arrives(child) && writer(child) != changes.origin();
-  }
-
-  private boolean merges(ReplicaRow row) {
-    return merging.filter(target -> target.merges(row.image().table())).isPresent();
-  }
-
-  private boolean arrives(ReplicaRow row) {
+    if (child.pending().isPresent()) {
+      return !own;
+    }
     if (arriving == null) {
       arriving = changes.rows().stream().map(RowImage::keyHash).collect(Collectors.toSet());
     }
-    return arriving.contains(row.image().keyHash());
+    return !arriving.contains(child.image().keyHash()) && writer(child) != changes.origin();
   }
 
   private int writer(ReplicaRow row) {
@@ -104,11 +96,11 @@ final class Orphans {
     boolean pending = child.pending().isPresent();
     collisions.orphaned(child.image(), pending ? self : writer(child));
     child.delete();
-    if (pending && merges(child)) {
-      // This keeps the key pending even if its insert is ordered in this same transaction.
-      merging.orElseThrow().send(child);
-    } else if (pending) {
-      child.send();
+    if (pending) {
+      // Only the first keeps the key pending if its insert is ordered in this same transaction.
+      merging
+          .filter(target -> target.merges(child.image().table()))
+          .ifPresentOrElse(target -> target.send(child), child::send);
     } else {
       child.resend();
     }

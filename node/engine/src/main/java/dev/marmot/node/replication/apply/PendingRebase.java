@@ -32,14 +32,14 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
    */
   record Local(@Nullable RowImage seen, boolean inserts, boolean isOrdered) {
     static Local of(MergeTarget target, ReplicaRow row, Optional<RowImage> seen) {
-      boolean isNew = seen.filter(RowImage::tombstone).isPresent() && row.stored().isPresent();
+      boolean existed = seen.filter(it -> !it.tombstone()).isPresent();
+      boolean isNew = seen.isPresent() && !existed && row.stored().isPresent();
       boolean isOrdered =
           row.image().edit().replaces()
               && row.stored()
                   .flatMap(it -> target.ordered(row).filter(it::sameContent))
                   .isPresent();
-      return new Local(
-          seen.orElse(null), isNew || target.mayInsert(row, seen.isPresent()), isOrdered);
+      return new Local(seen.orElse(null), isNew || target.mayInsert(row, existed), isOrdered);
     }
   }
 

@@ -145,6 +145,12 @@ final class ContendingApplications {
     }
   }
 
+  /** Whether it has no increment that was only made on another row. */
+  boolean hasOwnIncrements(Map<String, Long> row) {
+    int made = Math.min(increments.getOrDefault(of(row, "life"), 0), MOST_INCREMENTS);
+    return of(row, "n") >> (2 * made) == 0;
+  }
+
   /** Links two rows, if both exist. */
   void link(int node, Connection file) throws SQLException {
     String sql =

@@ -253,7 +253,9 @@ final class MergeTrial {
     assertThat(rows.values())
         .as("no increment counts twice")
         .allMatch(
-            row -> (ContendingApplications.of(row, "n") & ContendingApplications.DOUBLED) == 0);
+            row -> (ContendingApplications.of(row, "n") & ContendingApplications.DOUBLED) == 0)
+        .as("no increment passes to another row")
+        .allMatch(applications::hasOwnIncrements);
     Set<String> lost = new HashSet<>(applications.written);
     lost.removeAll(applications.superseded);
     lost.removeAll(logged);
