@@ -172,13 +172,18 @@ public record RowImage(
 
   /** The same with other values. Without any, a patch still names the columns that it changes. */
   public RowImage with(List<SqliteValue> other) {
-    return with(other, other.isEmpty() ? edit.withoutValues() : edit);
-  }
-
-  /** The same with other values, and another edit of the same kind. */
-  public RowImage with(List<SqliteValue> other, Edit how) {
     return new RowImage(
-        shape, key, other, tombstone, over, keyHash, inserted, resent, movable, ownership, how);
+        shape,
+        key,
+        other,
+        tombstone,
+        over,
+        keyHash,
+        inserted,
+        resent,
+        movable,
+        ownership,
+        other.isEmpty() ? edit.withoutValues() : edit);
   }
 
   /** The key, where it is one integer. */

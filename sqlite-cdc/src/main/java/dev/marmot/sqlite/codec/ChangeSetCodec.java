@@ -114,7 +114,7 @@ public final class ChangeSetCodec {
       for (int i = 0; i < same.size(); i++) {
         RowImage row = same.get(i);
         shared = row.edit().hasColumnsOf(shared) ? shared : row.edit().withoutValues();
-        outlines.add(row.with(List.of(), shared));
+        outlines.add(row.edited(shared, row.over()).with(List.of()));
       }
     }
     return outlines;

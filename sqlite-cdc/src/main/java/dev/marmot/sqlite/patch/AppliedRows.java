@@ -75,7 +75,14 @@ public final class AppliedRows {
   }
 
   void addAll(AppliedRows later) {
-    later.rows.forEach(this::add);
+    if (!incomplete
+        && rows.size() + byKey.size() + later.rows.size() <= MOST_ROWS
+        && bytes + later.bytes <= MOST_BYTES) {
+      rows.addAll(later.rows); // they were measured when they were written
+      bytes += later.bytes;
+    } else {
+      later.rows.forEach(this::add);
+    }
     unknown.addAll(later.unknown);
     Arrays.stream(later.further, 0, later.furtherKeys).forEach(this::addKey);
     if (later.incomplete) {

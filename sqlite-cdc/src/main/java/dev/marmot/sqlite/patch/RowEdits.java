@@ -3,7 +3,6 @@ package dev.marmot.sqlite.patch;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.Slicer;
 import java.sql.SQLException;
@@ -111,19 +110,7 @@ public final class RowEdits {
     RowImage patch =
         row.edited(
             history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
-    return isTooLarge(patch) ? whole(row, false) : patch;
-  }
-
-  /** The row itself fits, and former numbers add little to it. */
-  private boolean isTooLarge(RowImage patch) {
-    List<Edit.Former> former = patch.edit().former();
-    for (int i = 0; i < former.size(); i++) {
-      SqliteValue value = former.get(i).value();
-      if (value instanceof SqliteValue.Text || value instanceof SqliteValue.Blob) {
-        return Slicer.rawBytes(patch) > options.maxRowBytes();
-      }
-    }
-    return false;
+    return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
   }
 
   /** The row without the writes that this capture takes; null if it is not known. */
