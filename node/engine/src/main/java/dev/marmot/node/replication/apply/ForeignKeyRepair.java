@@ -152,10 +152,21 @@ final class ForeignKeyRepair {
     if (!tx.row(parent).hasUniqueIndexes()) {
       return Optional.empty();
     }
-    WriterEntry replacer = window.unseenReplacer(parent.keyHash(), -1, 0, 0);
-    long deleted =
-        replacer != null && replacer.sort() == WriterEntry.Sort.DELETED ? replacer.position() : -1;
-    return checks.displacement(parent, Math.max(deleted, cause.own() ? -1 : cause.base()));
+    return checks.displacement(
+        parent, Math.max(endOfEarlierRows(parent), cause.own() ? -1 : cause.base()));
+  }
+
+  /** Entries up to this position concern other rows that have had the key. */
+  private long endOfEarlierRows(RowImage row) {
+    WriterEntry replacer = window.unseenReplacer(row.keyHash(), -1, 0, 0);
+    if (replacer == null) {
+      return -1;
+    }
+    return switch (replacer.sort()) {
+      case DELETED -> replacer.position();
+      case INSERTED -> replacer.position() - 1; // it can be displaced at its own position
+      default -> -1;
+    };
   }
 
   /** The children that were deleted although their schema does not cascade. */
