@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.document.DeleteFlags;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
@@ -40,9 +41,11 @@ public final class TriggerSuspension {
   private final List<Trigger> dropped = new ArrayList<>();
   private final Set<String> pastIndex = new HashSet<>();
   private final Map<String, Passed> passedIndexes = new ConcurrentHashMap<>();
+  private final DeleteFlags flags;
   private boolean changed;
 
   TriggerSuspension(Connection connection, InstantSource clock) {
+    this.flags = new DeleteFlags(connection);
     this.connection = connection;
     this.clock = clock;
   }
@@ -58,22 +61,26 @@ public final class TriggerSuspension {
     withoutOwn.clear();
     dropped.clear();
     pastIndex.clear();
+    flags.reset();
     changed = false;
   }
 
   /** Drops the triggers of the table that must not run here, once per transaction. */
   public void suspend(TableSchema table) throws SQLException {
+    if (table.shadow().isPresent()) {
+      flags.watch();
+    }
     suspend(table.name(), table.userTriggers());
   }
 
   void suspend(String table, List<UserTrigger> triggers) throws SQLException {
-    if (triggers.isEmpty()
-        || triggers.stream().allMatch(UserTrigger::runsOnReplicas)
-        || !tables.add(table)) {
+    if (triggers.isEmpty() || !tables.add(table)) {
       return;
     }
     for (UserTrigger trigger : triggers) {
-      if (!trigger.runsOnReplicas()) {
+      if (trigger.runsOnReplicas()) {
+        flags.watch();
+      } else {
         drop(trigger);
       }
     }
@@ -183,11 +190,11 @@ public final class TriggerSuspension {
 
   /** Puts all back, with the schema cookie that the transaction found. */
   void restore(long schemaVersion) throws SQLException {
-    if (!changed) {
-      return;
+    flags.set();
+    if (changed) {
+      create(dropped);
+      Statements.execute(connection, "PRAGMA main.schema_version = " + schemaVersion);
     }
-    create(dropped);
-    Statements.execute(connection, "PRAGMA main.schema_version = " + schemaVersion);
     reset();
   }
 

@@ -23,6 +23,12 @@ public final class Statements {
     execute(connection, "PRAGMA recursive_triggers=OFF");
   }
 
+  /** Makes their modules write what they have buffered to their shadow tables. */
+  public static void flushVirtualTables(Connection connection) throws SQLException {
+    execute(connection, "SAVEPOINT __marmot_flush");
+    execute(connection, "RELEASE __marmot_flush");
+  }
+
   /** The first column of the first row; 0 when there is none, or it is NULL. */
   public static long number(Connection connection, String sql) throws SQLException {
     try (Statement statement = connection.createStatement();

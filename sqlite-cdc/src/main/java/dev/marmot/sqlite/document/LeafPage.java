@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.document;
 
 import java.nio.ByteBuffer;
+import java.util.function.IntSupplier;
 
 /**
  * Reads the rowids in a leaf page of a table (sqlite.org/fileformat2.html, section 1.6). A page
@@ -14,6 +15,7 @@ final class LeafPage {
   private static final int LOCAL_BYTES = 32;
 
   private final ByteBuffer page;
+  private final IntSupplier bytes = this::next;
   private int at;
 
   private LeafPage(ByteBuffer page) {
@@ -62,15 +64,7 @@ final class LeafPage {
   }
 
   private long varint() {
-    long value = 0;
-    for (int i = 0; i < 8; i++) {
-      int next = next();
-      value = (value << 7) | (next & 0x7f);
-      if (next < 0x80) {
-        return value;
-      }
-    }
-    return (value << 8) | next();
+    return Varint.read(bytes);
   }
 
   private int next() {

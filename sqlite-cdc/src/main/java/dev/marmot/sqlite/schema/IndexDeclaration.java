@@ -3,6 +3,7 @@ package dev.marmot.sqlite.schema;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * What the CREATE VIRTUAL TABLE text of a search index says. Immutable.
@@ -56,6 +57,15 @@ public record IndexDeclaration(Family family, Optional<String> content) {
       }
     }
     return Optional.empty();
+  }
+
+  /** Whether it lacks {@code detail=none}; SQLite accepts any beginning of either word. */
+  public static boolean isFts5WithPositionLists(String sql) {
+    return parse(sql).filter(index -> index.family() == Family.FTS5).isPresent()
+        && IntStream.rangeClosed(1, "detail".length())
+            .mapToObj(length -> option(sql, "detail".substring(0, length)))
+            .flatMap(Optional::stream)
+            .noneMatch(value -> "none".startsWith(Sql.fold(value)));
   }
 
   /** Whether the virtual table holds values that may be nowhere else. */

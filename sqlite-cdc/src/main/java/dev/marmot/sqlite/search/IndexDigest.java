@@ -41,7 +41,7 @@ public record IndexDigest(long value, Optional<String> problem) {
   static long of(StoredIndex stored) throws SQLException {
     Connection connection = stored.connection();
     int firstColumn = stored.index().hasStableIds(connection) ? 0 : 1;
-    stored.flush();
+    Statements.flushVirtualTables(stored.connection());
     if (stored.family() == Family.RTREE) {
       List<String> columns = stored.columns(stored.database(), stored.index().name());
       return rows(connection, stored.table(), columns.subList(firstColumn, columns.size()));

@@ -69,7 +69,7 @@ record ShadowTables(StoredIndex of) {
 
   /** Empties all tables and writes these rows. */
   void replace(List<ShadowTable> tables) throws SQLException {
-    of.flush();
+    Statements.flushVirtualTables(of.connection());
     for (String suffix : suffixes()) {
       Statements.execute(of.connection(), "DELETE FROM " + name(suffix));
       for (ShadowTable table : tables) {

@@ -128,10 +128,4 @@ record StoredIndex(Connection connection, String database, SearchIndex index) {
       }
     }
   }
-
-  /** Makes the module write what it has buffered to its shadow tables. */
-  void flush() throws SQLException {
-    Statements.execute(connection, "SAVEPOINT __marmot_flush");
-    Statements.execute(connection, "RELEASE __marmot_flush");
-  }
 }
