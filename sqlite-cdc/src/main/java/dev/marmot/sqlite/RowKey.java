@@ -14,8 +14,13 @@ public record RowKey(String table, byte[] canonical) {
         && Arrays.equals(canonical, key.canonical);
   }
 
+  /** With the usual factor of 31, about eight rowids of a long run would share each hash. */
   @Override
   public int hashCode() {
-    return 31 * table.hashCode() + Arrays.hashCode(canonical);
+    int hash = table.hashCode();
+    for (byte next : canonical) {
+      hash = 257 * hash + next;
+    }
+    return hash;
   }
 }

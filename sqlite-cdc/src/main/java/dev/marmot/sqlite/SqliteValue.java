@@ -10,7 +10,18 @@ public sealed interface SqliteValue {
   }
 
   /** INTEGER: 64 bits, signed. */
-  record Int(long value) implements SqliteValue {}
+  record Int(long value) implements SqliteValue {
+    // Written out: Java's first compiler makes the generated ones slow.
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Int integer && integer.value == value;
+    }
+
+    @Override
+    public int hashCode() {
+      return Long.hashCode(value);
+    }
+  }
 
   /**
    * REAL: compared by bits, so -0.0 differs from 0.0. NaN does not occur: SQLite stores it as NULL.

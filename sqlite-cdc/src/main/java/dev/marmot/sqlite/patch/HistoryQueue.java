@@ -14,8 +14,14 @@ final class HistoryQueue {
   private @Nullable KeyHistory first;
   private @Nullable KeyHistory last;
 
+  /** A capture asks for the keys in this order, and the map of a bulk update is in no cache. */
+  private @Nullable KeyHistory expected;
+
   @Nullable KeyHistory get(long keyHash) {
-    return byKey.get(keyHash);
+    KeyHistory found =
+        expected != null && expected.keyHash() == keyHash ? expected : byKey.get(keyHash);
+    expected = found == null ? expected : found.later;
+    return found;
   }
 
   /** Its key has none yet. */
@@ -31,6 +37,7 @@ final class HistoryQueue {
 
   /** Removes those whose newest change log row is not behind this one; returns their bytes. */
   long removeUpTo(long seq) {
+    expected = null;
     long bytes = 0;
     boolean all = last != null && last.newest() <= seq;
     for (KeyHistory oldest = first; oldest != null && oldest.newest() <= seq; oldest = first) {

@@ -4,10 +4,10 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 120;
+  private static final int KEY_BYTES = 140;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -39,11 +39,17 @@ final class KeyHistory {
 
   private TrackedTable table;
   private final long keyHash;
-  private List<Sent> sent = List.of();
   private byte @Nullable [] before;
   private long bytes = KEY_BYTES;
   private long newest;
   private boolean deleted;
+
+  // The captured versions. A bulk write has one for each key, and that one needs no objects.
+  private List<Sent> several = List.of();
+  private boolean hasOne;
+  private long oneMaxSeq;
+  private long oneUpTo;
+  private byte @Nullable [] oneImage;
 
   // Change log rows; 0 for none.
   private long insert;
@@ -55,6 +61,22 @@ final class KeyHistory {
     this.keyHash = keyHash;
     this.before = pack(before);
     bytes += bytes(this.before);
+  }
+
+  private List<Sent> versions() {
+    return hasOne ? List.of(new Sent(oneMaxSeq, oneUpTo, oneImage)) : several;
+  }
+
+  private void keep(List<Sent> versions) {
+    hasOne = versions.size() == 1;
+    several = hasOne ? List.of() : versions;
+    oneImage = null;
+    if (hasOne) {
+      Sent one = versions.get(0);
+      oneMaxSeq = one.maxSeq();
+      oneUpTo = one.upTo();
+      oneImage = one.image();
+    }
   }
 
   private static byte @Nullable [] pack(@Nullable RowImage image) {
@@ -119,7 +141,7 @@ final class KeyHistory {
   }
 
   private void replace(UnaryOperator<Sent> change) {
-    sent = sent.stream().map(change).toList();
+    keep(versions().stream().map(change).toList());
     count();
   }
 
@@ -129,6 +151,7 @@ final class KeyHistory {
    * @param follows whether a patch was found by comparing with the newest version here
    */
   void sent(long maxSeq, long upTo, @Nullable RowImage image, boolean follows) {
+    List<Sent> sent = versions();
     Sent version =
         new Sent(
             maxSeq,
@@ -137,10 +160,9 @@ final class KeyHistory {
                 ? PackedRows.packChanges(image)
                 : pack(image));
     if (sent.isEmpty()) {
-      sent = List.of(version);
+      keep(List.of(version));
     } else {
-      sent = new ArrayList<>(sent);
-      sent.add(version);
+      keep(Stream.concat(sent.stream(), Stream.of(version)).toList());
     }
     bytes += VERSION_BYTES + bytes(version.image());
   }
@@ -151,22 +173,22 @@ final class KeyHistory {
 
   /** What was captured after this change log row will never be ordered. */
   void dropAfter(long maxSeq) {
-    sent = sent.stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList();
+    keep(versions().stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList());
     replace(version -> version.maxSeq() > maxSeq ? new Sent(maxSeq, 0, null) : version);
   }
 
   /** Keeps only the newest of the versions that are applied. */
   void compact(long applied) {
-    int last = lastIndex(applied);
+    int last = lastIndex(several, applied);
     if (last > 0) {
-      sent = List.copyOf(sent.subList(last, sent.size()));
+      keep(List.copyOf(several.subList(last, several.size())));
       count();
     }
   }
 
   /** The row in the file is no longer based on any write so far. */
   void forget() {
-    sent = List.of();
+    keep(List.of());
     forgetWrites();
   }
 
@@ -180,10 +202,10 @@ final class KeyHistory {
 
   private void count() {
     bytes = KEY_BYTES + bytes(before);
-    sent.forEach(version -> bytes += VERSION_BYTES + bytes(version.image()));
+    versions().forEach(version -> bytes += VERSION_BYTES + bytes(version.image()));
   }
 
-  private int lastIndex(long maxSeq) {
+  private static int lastIndex(List<Sent> sent, long maxSeq) {
     int at = sent.size() - 1;
     while (at >= 0 && sent.get(at).maxSeq() > maxSeq) {
       at--;
@@ -195,19 +217,21 @@ final class KeyHistory {
    * The row after the change sets up to this change log row, where no other node has written it.
    */
   @Nullable RowImage at(long maxSeq) {
-    int last = lastIndex(maxSeq);
+    List<Sent> sent = versions();
+    int last = lastIndex(sent, maxSeq);
     return unpack(last < 0 ? before : sent.get(last).image());
   }
 
   /** Applies the change sets in a range of the change log to a row. */
   @Nullable RowImage advance(RowImage row, long after, long upTo) {
+    List<Sent> sent = versions();
     if (upTo > after
         && sent.stream().anyMatch(version -> version.upTo() == 0 && version.maxSeq() > after)) {
       return null; // it stands for any change sets up to there
     }
     RowImage result = row;
-    for (Sent version :
-        sent.subList(lastIndex(after) + 1, Math.max(lastIndex(after), lastIndex(upTo)) + 1)) {
+    int first = lastIndex(sent, after) + 1;
+    for (Sent version : sent.subList(first, Math.max(first, lastIndex(sent, upTo) + 1))) {
       RowImage image = unpack(version.image());
       if (image != null && result != null && result.tombstone() && isUpdate(image)) {
         continue; // it is dropped, as its row is gone
@@ -240,7 +264,8 @@ final class KeyHistory {
   }
 
   private long covered(long maxSeq) {
-    int last = lastIndex(maxSeq);
+    List<Sent> sent = versions();
+    int last = lastIndex(sent, maxSeq);
     if (last < 0) {
       // An earlier process has sent what the log had up to there.
       return !sent.isEmpty() && sent.get(0).upTo() == 0 ? maxSeq : 0;
@@ -253,7 +278,8 @@ final class KeyHistory {
    * Whether the change set that ends with this change log row is the newest known version up to it.
    */
   boolean hasSent(long maxSeq) {
-    int last = lastIndex(maxSeq);
+    List<Sent> sent = versions();
+    int last = lastIndex(sent, maxSeq);
     return last >= 0 && sent.get(last).maxSeq() == maxSeq && sent.get(last).image() != null;
   }
 
@@ -262,12 +288,12 @@ final class KeyHistory {
    * row.
    */
   boolean sendsWholeAfter(long applied) {
-    return sent.stream().anyMatch(version -> isWholeAfter(version, applied));
+    return versions().stream().anyMatch(version -> isWholeAfter(version, applied));
   }
 
   /** The same for one that may create the row. */
   boolean sendsInsertAfter(long applied) {
-    return sent.stream()
+    return versions().stream()
         .filter(version -> isWholeAfter(version, applied))
         .map(version -> unpack(version.image()))
         .anyMatch(

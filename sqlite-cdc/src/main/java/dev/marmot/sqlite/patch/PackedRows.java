@@ -16,23 +16,22 @@ import java.util.List;
 final class PackedRows {
   private static final List<Edit.Kind> KINDS = List.of(Edit.Kind.values());
 
-  /** SQLite allows at most 32,767 columns (sqlite.org/limits.html). */
-  private static final int COLUMN = Short.BYTES;
-
-  /** The kind, the form, and the numbers of key, other and former values. */
-  private static final int HEADER_BYTES = 2 + 3 * COLUMN;
+  /** The kind and the form. */
+  private static final int HEADER_BYTES = 2;
 
   // Forms.
   private static final byte ROW = 0;
   private static final byte TOMBSTONE = 1;
   private static final byte CHANGES = 2;
 
-  // Types of values.
-  private static final byte NULL = 0;
-  private static final byte INTEGER = 1;
-  private static final byte REAL = 2;
-  private static final byte TEXT = 3;
-  private static final byte BLOB = 4;
+  /** A count from here on takes four more bytes. */
+  private static final int LARGE = 0xff;
+
+  // Types of values; that of an integer is its length.
+  private static final byte NULL = 9;
+  private static final byte REAL = 10;
+  private static final byte TEXT = 11;
+  private static final byte BLOB = 12;
 
   private final byte[] bytes;
   private int at;
@@ -48,21 +47,21 @@ final class PackedRows {
   private static byte[] pack(RowImage row, byte form, List<SqliteValue> values) {
     List<Edit.Former> former = row.edit().former();
     int changed = former.size();
-    int size = HEADER_BYTES + size(row.key()) + size(values);
+    int size = HEADER_BYTES + countBytes(changed) + size(row.key()) + size(values);
     for (int i = 0; i < changed; i++) {
-      size += COLUMN + size(former.get(i).value()) + 1;
+      size += countBytes(former.get(i).column()) + size(former.get(i).value()) + 1;
     }
     PackedRows out = new PackedRows(new byte[size]);
-    out.write(row.edit().kind().number(), 1);
-    out.write(form, 1);
-    out.write(changed, COLUMN);
+    out.writeCount(row.edit().kind().number());
+    out.writeCount(form);
+    out.writeCount(changed);
     out.write(row.key());
     out.write(values);
     for (int i = 0; i < changed; i++) {
       Edit.Former one = former.get(i);
-      out.write(one.column(), COLUMN);
+      out.writeCount(one.column());
       out.write(one.value());
-      out.write(one.counter() ? 1 : 0, 1);
+      out.writeCount(one.counter() ? 1 : 0);
     }
     return out.bytes;
   }
@@ -86,12 +85,12 @@ final class PackedRows {
 
   static RowImage unpack(byte[] packed, TableShape shape, long keyHash) {
     PackedRows in = new PackedRows(packed);
-    Edit.Kind kind = KINDS.get((int) in.number(1));
-    boolean tombstone = in.number(1) == TOMBSTONE;
-    Edit.Former[] former = new Edit.Former[(int) in.number(COLUMN)];
+    Edit.Kind kind = KINDS.get(in.count());
+    boolean tombstone = in.count() == TOMBSTONE;
+    Edit.Former[] former = new Edit.Former[in.count()];
     RowImage row = new RowImage(shape, in.values(), in.values(), tombstone, false, keyHash);
     for (int i = 0; i < former.length; i++) {
-      former[i] = new Edit.Former((int) in.number(COLUMN), in.value(), in.number(1) != 0);
+      former[i] = new Edit.Former(in.count(), in.value(), in.count() != 0);
     }
     return kind == Edit.Kind.NONE ? row : row.edited(new Edit(kind, List.of(former)), false);
   }
@@ -109,7 +108,7 @@ final class PackedRows {
   }
 
   private static int size(List<SqliteValue> values) {
-    int size = 0;
+    int size = countBytes(values.size());
     for (int i = 0, count = values.size(); i < count; i++) {
       size += size(values.get(i));
     }
@@ -118,17 +117,41 @@ final class PackedRows {
 
   private static int size(SqliteValue value) {
     if (value instanceof SqliteValue.Text text) {
-      return 1 + Integer.BYTES + text.bytes().length;
+      return 1 + countBytes(text.bytes().length) + text.bytes().length;
     }
     if (value instanceof SqliteValue.Blob blob) {
-      return 1 + Integer.BYTES + blob.bytes().length;
+      return 1 + countBytes(blob.bytes().length) + blob.bytes().length;
+    }
+    if (value instanceof SqliteValue.Int integer) {
+      return 1 + length(integer.value());
     }
     return value instanceof SqliteValue.Null ? 1 : 1 + Long.BYTES;
   }
 
+  /** Bytes of an integer without its leading zeros. */
+  private static int length(long integer) {
+    return Long.BYTES - Long.numberOfLeadingZeros(integer) / Byte.SIZE;
+  }
+
+  private static int countBytes(int count) {
+    return count < LARGE ? 1 : 1 + Integer.BYTES;
+  }
+
+  private void writeCount(int count) {
+    bytes[at++] = (byte) Math.min(count, LARGE);
+    if (count >= LARGE) {
+      write(count, Integer.BYTES);
+    }
+  }
+
+  private int count() {
+    int first = bytes[at++] & 0xff;
+    return first < LARGE ? first : (int) number(Integer.BYTES);
+  }
+
   private void write(List<SqliteValue> values) {
     int count = values.size();
-    write(count, COLUMN);
+    writeCount(count);
     for (int i = 0; i < count; i++) {
       write(values.get(i));
     }
@@ -136,8 +159,9 @@ final class PackedRows {
 
   private void write(SqliteValue value) {
     if (value instanceof SqliteValue.Int integer) {
-      bytes[at++] = INTEGER;
-      write(integer.value(), Long.BYTES);
+      int length = length(integer.value());
+      bytes[at++] = (byte) length;
+      write(integer.value(), length);
     } else if (value instanceof SqliteValue.Text text) {
       write(TEXT, text.bytes());
     } else if (value instanceof SqliteValue.Blob blob) {
@@ -152,7 +176,7 @@ final class PackedRows {
 
   private void write(byte type, byte[] content) {
     bytes[at++] = type;
-    write(content.length, Integer.BYTES);
+    writeCount(content.length);
     System.arraycopy(content, 0, bytes, at, content.length);
     at += content.length;
   }
@@ -175,7 +199,7 @@ final class PackedRows {
   }
 
   private List<SqliteValue> values() {
-    SqliteValue[] values = new SqliteValue[(int) number(COLUMN)];
+    SqliteValue[] values = new SqliteValue[count()];
     for (int i = 0; i < values.length; i++) {
       values[i] = value();
     }
@@ -183,17 +207,18 @@ final class PackedRows {
   }
 
   private SqliteValue value() {
-    return switch (bytes[at++]) {
-      case INTEGER -> new SqliteValue.Int(number(Long.BYTES));
+    byte type = bytes[at++];
+    return switch (type) {
+      case NULL -> SqliteValue.Null.NULL;
       case REAL -> new SqliteValue.Real(Double.longBitsToDouble(number(Long.BYTES)));
       case TEXT -> new SqliteValue.Text(content());
       case BLOB -> new SqliteValue.Blob(content());
-      default -> SqliteValue.Null.NULL;
+      default -> new SqliteValue.Int(number(type));
     };
   }
 
   private byte[] content() {
-    int length = (int) number(Integer.BYTES);
+    int length = count();
     at += length;
     return Arrays.copyOfRange(bytes, at - length, at);
   }

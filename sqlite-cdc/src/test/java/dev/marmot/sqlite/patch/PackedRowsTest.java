@@ -44,7 +44,7 @@ final class PackedRowsTest {
     byte[] bytes = new byte[random.nextInt(3) * random.nextInt(200)];
     random.nextBytes(bytes);
     return switch (random.nextInt(6)) {
-      case 0 -> new SqliteValue.Int(random.nextLong());
+      case 0 -> new SqliteValue.Int(random.nextLong() >> random.nextInt(Long.SIZE));
       case 1 -> new SqliteValue.Real(random.nextGaussian());
       case 2 -> new SqliteValue.Real(-0.0);
       case 3 -> new SqliteValue.Text(bytes);

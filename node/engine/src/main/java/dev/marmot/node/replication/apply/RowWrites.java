@@ -40,8 +40,8 @@ record RowWrites(
     }
     // A row that keeps its unique values loses them to one that claims them.
     left.sort(
-        Comparator.comparing((Step step) -> step.row().isWrittenLast())
-            .thenComparing(Step::claims));
+        Comparator.comparingInt(
+            step -> (step.row().isWrittenLast() ? 2 : 0) + (step.claims() ? 1 : 0)));
     tx.writeAhead(left.stream().filter(Step::isPlainWrite).map(Step::row).toList());
     for (Step step : left) {
       try {
