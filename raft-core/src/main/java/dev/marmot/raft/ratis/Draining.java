@@ -29,11 +29,6 @@ record Draining(
 
   /** Completes when this node leads nothing. */
   CompletableFuture<Void> run() {
-    List<LogId> alone = led().stream().filter(id -> logs.successors(id).isEmpty()).toList();
-    if (!alone.isEmpty()) {
-      return CompletableFuture.failedFuture(
-          refusal("no other voting member of %s is up; start one first".formatted(alone)));
-    }
     Map<NodeId, Boolean> drained = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(
             members.votingServers(LogId.ORDER).stream()
@@ -54,6 +49,10 @@ record Draining(
    * @param drained what the other voting servers have answered
    */
   private CompletableFuture<Void> leave(Map<NodeId, Boolean> drained) {
+    List<LogId> alone = led().stream().filter(id -> isAlone(id, drained.keySet())).toList();
+    if (!alone.isEmpty()) {
+      throw refusal("no other voting member of %s is up; start one first".formatted(alone));
+    }
     Set<NodeId> others = new TreeSet<>(drained.keySet());
     others.removeIf(node -> !drained.getOrDefault(node, false));
     if (!others.isEmpty() && !drained.containsValue(false)) {
@@ -67,6 +66,12 @@ record Draining(
     var check =
         timer.scheduleWithFixedDelay(() -> check(done, deadline), 50, 50, TimeUnit.MILLISECONDS);
     return done.whenComplete((reply, failure) -> check.cancel(false));
+  }
+
+  /** Ratis reports all followers of a new leader as silent until their first reply. */
+  private boolean isAlone(LogId log, Set<NodeId> answered) {
+    return logs.successors(log).isEmpty()
+        && members.voters(log).stream().noneMatch(answered::contains);
   }
 
   private void check(CompletableFuture<Void> done, long deadline) {
