@@ -54,9 +54,6 @@ public interface MergeTarget {
    */
   boolean mayInsert(ReplicaRow row, boolean existed);
 
-  /** Whether an insert of the row is known to be on its way. */
-  boolean sendsInsert(ReplicaRow row);
-
   /** The pending writes of the key are lost: no later patch builds on them. */
   void forgetLocalWrites(ReplicaRow row);
 
@@ -73,6 +70,9 @@ public interface MergeTarget {
   void send(ReplicaRow row);
 
   boolean hasPendingKeys();
+
+  /** Tombstones of the pending keys under which the order log is known to have no row. */
+  List<RowImage> shadowedTombstones();
 
   /**
    * The ordered rows of other pending keys that are only in memory, and have a unique value of the

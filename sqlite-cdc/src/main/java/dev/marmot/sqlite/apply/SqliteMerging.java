@@ -174,15 +174,9 @@ final class SqliteMerging implements MergeTarget {
     if (hasLostLocalWrites(row)) {
       return false;
     }
-    return sendsInsert(row)
+    return recall(rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false)
         || recall(rows -> rows.inserts(row.image(), covered, existed))
             .orElseGet(() -> hasInserts(row));
-  }
-
-  @Override
-  public boolean sendsInsert(ReplicaRow row) {
-    return keeps(MergeRule.INSERT_IN_FLIGHT)
-        && recall(rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false);
   }
 
   /**
@@ -246,6 +240,13 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean hasPendingKeys() {
     return in.side().again().hasPending() || !in.side().pending().areNone();
+  }
+
+  @Override
+  public List<RowImage> shadowedTombstones() {
+    return in.open().get(READ, in.kept().hidden()::all).stream()
+        .filter(RowImage::tombstone)
+        .toList();
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.IdentifiedTables;
@@ -140,8 +141,10 @@ public final class KeptImages {
    *
    * @param origin 0 for a hidden one, whose row others have in their tables
    * @param waiting the author of the change had seen it
+   * @param underNewRow the local row is based on no row. That still holds after the change, whereas
+   *     values that it is based on may have been converted.
    */
-  private record Stored(RowImage image, int origin, boolean waiting) {}
+  private record Stored(RowImage image, int origin, boolean waiting, boolean underNewRow) {}
 
   private Stored read(String kept, RowKey key) throws SQLException {
     String origin = kept.equals("hidden") ? "0" : "origin";
@@ -156,12 +159,15 @@ public final class KeptImages {
           .bind(1, key.table())
           .bind(2, key.canonical())
           .forEach(
-              row ->
-                  found.add(
-                      new Stored(
-                          Images.of(row.bytes(0)),
-                          (int) row.number(1),
-                          row.text(2).equals(Held.WAITING))));
+              row -> {
+                List<RowImage> images = ChangeSetCodec.decode(row.bytes(0));
+                found.add(
+                    new Stored(
+                        images.get(0),
+                        (int) row.number(1),
+                        row.text(2).equals(Held.WAITING),
+                        images.size() > 1 && images.get(1).tombstone()));
+              });
     }
     return found.get(0);
   }
@@ -176,10 +182,11 @@ public final class KeptImages {
     }
     RowImage now = fit.apply(image);
     if (!now.equals(image)) {
+      List<RowImage> images = stored.underNewRow() ? List.of(now, now.keyOnly()) : List.of(now);
       try (Query query =
           new Query(
               connection, "UPDATE main.__marmot_" + kept + " SET image=?3 WHERE tbl=?1 AND k=?2")) {
-        query.bind(1, key.table()).bind(2, key.canonical()).bind(3, Images.bytes(now)).update();
+        query.bind(1, key.table()).bind(2, key.canonical()).bind(3, Images.bytes(images)).update();
       }
     }
   }

@@ -51,7 +51,12 @@ final class ForeignKeyRepair {
    * @param base position that their origin had applied
    * @param own whether they are this file's
    */
-  record Cause(int origin, long file, long base, long position, boolean own, int self) {}
+  record Cause(int origin, long file, long base, long position, boolean own, int self) {
+    /** A snapshot has no origin, and can have this file's change sets. */
+    boolean isSnapshot() {
+      return origin == 0;
+    }
+  }
 
   /**
    * @param concurrent false if nothing can be concurrent with the writes
@@ -152,8 +157,9 @@ final class ForeignKeyRepair {
     if (!tx.row(parent).hasUniqueIndexes()) {
       return Optional.empty();
     }
+    boolean local = cause.own() || cause.isSnapshot();
     return checks.displacement(
-        parent, Math.max(endOfEarlierRows(parent), cause.own() ? -1 : cause.base()));
+        parent, Math.max(endOfEarlierRows(parent), local ? -1 : cause.base()));
   }
 
   /** Entries up to this position concern other rows that have had the key. */

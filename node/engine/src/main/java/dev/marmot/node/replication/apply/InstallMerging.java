@@ -98,6 +98,8 @@ final class InstallMerging {
 
   /** Call before the other rows are replaced. */
   void before() {
+    // A displaced row stays here while it is pending, and may have got children meanwhile.
+    parents.addAll(target.shadowedTombstones());
     formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
   }
 

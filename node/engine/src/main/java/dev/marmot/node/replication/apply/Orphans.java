@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -55,8 +56,7 @@ final class Orphans {
     Optional<RowImage> earlier =
         (own ? row.hidden() : row.stored())
             .filter(it -> !it.tombstone() && !it.sameContent(row.image()));
-    if (earlier.isEmpty()
-        || (!own && merging.filter(target -> target.sendsInsert(row)).isPresent())) {
+    if (earlier.isEmpty() || (!own && insertsToo(row))) {
       return; // then this node's row is the later one
     }
     Deque<ReplicaRow> found = new ArrayDeque<>(row.dependents());
@@ -75,6 +75,19 @@ final class Orphans {
         remove(child);
       }
     }
+  }
+
+  /**
+   * Such an insert may be on its way: a restart forgets what was sent, and a capture can run during
+   * this transaction. The file must not go on with a row that it will replace.
+   */
+  private boolean insertsToo(ReplicaRow row) {
+    return row.pending().isPresent()
+        && merging
+            .filter(target -> target.merges(row.image().table()))
+            .filter(target -> target.keeps(MergeRule.INSERT_IN_FLIGHT))
+            .filter(target -> PendingRebase.Local.of(target, row, target.seen(row)).inserts())
+            .isPresent();
   }
 
   private boolean belongsToEarlier(ReplicaRow child, boolean own) {

@@ -70,8 +70,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
       row.unhide();
     }
-    // A local insert is lost if the foreign one has taken the key from its children.
-    if (resolved.sent().edit().replaces() && (!local.inserts() || target.hasLostLocalWrites(row))) {
+    if (resolved.sent().edit().replaces() && !local.inserts()) {
       replaced(row, local, applying.changes().origin(), applying.position());
     } else if (resolved.sent().edit().replaces()) {
       target.keepSeen(row, row.image().keyOnly()); // so it neither patches nor deletes another row
