@@ -311,9 +311,13 @@ public final class PendingKeys implements AutoCloseable {
     }
   }
 
-  /** The log is deleted up to this row. What is left without a log row is nobody's any more. */
+  /**
+   * The log is deleted up to this row. What is left without a log row is nobody's any more, such as
+   * the new key of a row that has moved while a resend of it was on its way. Keys that {@link
+   * #move} are in the table, which finds them without a scan.
+   */
   void trimmed(long maxSeq) throws SQLException {
-    if (maxSeq >= read) {
+    if (maxSeq >= read || !empty) {
       settleUpTo(maxSeq);
     }
   }

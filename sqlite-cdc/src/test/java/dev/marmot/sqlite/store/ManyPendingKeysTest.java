@@ -45,4 +45,26 @@ class ManyPendingKeysTest extends WithReplicas {
       assertThat(transaction.row(first.get(1)).pending()).hasValue(a.store.newestSeq());
     }
   }
+
+  /** A key that moves puts all keys into the table. No change set need name it afterwards. */
+  @Test
+  void movedKey_isSettledWithItsLogRow_whileNewerKeysArePending() throws SQLException {
+    Replica a = open(1, "CREATE TABLE t(v)");
+    a.run("INSERT INTO t VALUES('moves')");
+    RowImage inserted = a.capture().orElseThrow().rows().get(0);
+    long sent = a.store.newestSeq();
+    a.run("INSERT INTO t VALUES('newer')");
+    RowImage moved;
+    try (ApplyTransaction transaction = a.store.begin()) {
+      moved = transaction.under(inserted, 900);
+      transaction.row(inserted).moveTo(moved, sent);
+      assertThat(transaction.row(moved).pending()).hasValue(sent);
+      transaction.trimChangeLog(sent);
+      transaction.commit();
+    }
+    try (ApplyTransaction transaction = a.store.begin()) {
+      assertThat(transaction.row(moved).pending()).isEmpty();
+      assertThat(transaction.row(transaction.under(inserted, 2)).pending()).isPresent();
+    }
+  }
 }
