@@ -112,14 +112,14 @@ final class BlockPlacement {
   }
 
   /**
-   * Until it had triggers again, a rebuilt table has taken keys of other nodes. Those rows may have
-   * to move.
+   * Logs what a rebuilt table got before it had triggers again as inserts, so that these rows can
+   * move. Another node may have used a key of this node's block, too. Seeds never move.
    */
   private void logInserted(TableSchema table, Block before) throws SQLException {
     String sql =
         """
-    INSERT INTO main.%1$s(mark,tbl,k0) SELECT %2$s,?1,%3$s FROM main.%4$s AS t WHERE %3$s>?2 AND %3$s NOT BETWEEN ?3 AND ?4
-    AND %3$s NOT IN (SELECT k0 FROM main.%1$s WHERE abs(tbl)%%%5$d=?5)"""
+    INSERT INTO main.%1$s(mark,tbl,k0) SELECT %2$s,?1,%3$s FROM main.%4$s AS t WHERE %3$s>?2
+    AND %3$s NOT IN (SELECT k0 FROM main.%1$s WHERE abs(tbl)%%%5$d=?3)"""
             .formatted(
                 HookSql.LOG,
                 HookSql.MARK,
@@ -128,10 +128,8 @@ final class BlockPlacement {
                 HookSql.RESENT);
     try (Query log = new Query(connection, sql)) {
       log.bind(1, -table.id() - HookSql.NUMBERED)
-          .bind(2, before.used())
-          .bind(3, before.first())
-          .bind(4, before.last())
-          .bind(5, before.number())
+          .bind(2, before.hasSeeds() ? Math.max(before.used(), before.last()) : before.used())
+          .bind(3, before.number())
           .update();
     }
   }

@@ -196,6 +196,23 @@ final class KeyBlocksTest {
   }
 
   @Test
+  void insertsRightAfterARebuild_moveAlsoInTheOwnBlock() throws SQLException {
+    start();
+    step(3, "CREATE TABLE k(id INTEGER PRIMARY KEY, v)");
+    step(2, "INSERT INTO k(v) VALUES('first')");
+    String insert = "INSERT INTO k(v) VALUES" + "('%1$s'),".repeat(39) + "('%1$s')";
+    trial.alone(2, insert.formatted("bulk"));
+    step(
+        1,
+        "BEGIN; CREATE TABLE n(id INTEGER PRIMARY KEY, v); INSERT INTO n SELECT * FROM k; DROP TABLE k; ALTER TABLE n RENAME TO k; COMMIT; "
+            + insert.formatted("rebuilt"));
+    for (int node = 1; node <= 3; node++) {
+      assertThat(Shop.read(trial.file(node), "SELECT v, count(*) FROM k GROUP BY v"))
+          .containsExactly(List.of("bulk", "40"), List.of("first", "1"), List.of("rebuilt", "40"));
+    }
+  }
+
+  @Test
   void largestPossibleKey_leavesTheChoiceToSqlite() throws SQLException {
     start();
     step(1, TABLE);
