@@ -29,7 +29,9 @@ function questions(asked, act, close) {
     case "remove": return [`Permanently remove ${node} from the cluster?`,
       "The node id cannot be reused. Writes that the node has not yet replicated remain only in its database file.",
       [["Remove " + node, "danger", run(`${node} was removed.`, `/api/v1/remove?node=${asked.node}`)]]];
-    case "restore": return ["Restore the losing version?", "It replaces the current row on all nodes, as a new write. The current row is not saved in the conflict log.",
+    case "restore": return [...(asked.merged
+        ? ["Restore the lost columns?", "They replace their current values on all nodes, as a new write. Other columns stay. The current values are not saved in the conflict log."]
+        : ["Restore the losing version?", "It replaces the current row on all nodes, as a new write. The current row is not saved in the conflict log."]),
       [["Restore", "main", run("Row restored.", `/api/v1/conflicts/restore?id=${asked.entry.id}&safe=true`)]]];
     case "sink": return [`Replay or remove the sink ${asked.sink}?`, "A replay delivers a snapshot of all rows, then new changes. Events already delivered are kept.",
       [["Replay", "main", run("Replay started.", `/api/v1/feed/replay?name=${asked.sink}&from=snapshot`)],

@@ -52,6 +52,7 @@ const REASONS = {
 function Conflict({ entry, open }) {
   const key = listed(entry.key, (value) => [h("bdi", {}, value.column), " ", h("bdi", {}, shown(value))]);
   const lost = !["SCHEMA", "RENUMBERED", "EQUAL", "ORPHANED"].includes(entry.reason);
+  const merged = entry.reason === "OVERWRITTEN" && entry.lostColumns?.length > 0;
   return h("details", { class: "card", id: "conflict-" + entry.id }, h("summary", {},
       h("strong", {}, entry.table), " ", h("code", {}, key), " ", h("span", { class: "tag" }, words(entry.reason)),
       ` ${entry.losingOrigin ? name(entry.losingOrigin) : "an unknown node"} lost to ${entry.winningOrigin ? name(entry.winningOrigin) : "an unknown node"}, ${time(entry.timeMillis)}`),
@@ -60,7 +61,7 @@ function Conflict({ entry, open }) {
     h("div", { class: "sides" },
       h(Side, { title: "Losing version", values: entry.losing, other: entry.present, none: "The losing write was a delete." }),
       h(Side, { title: "Current row", values: entry.present, other: entry.losing, none: "The row does not exist." })),
-    may("admin") && lost && h("p", {}, h("button", { onClick: () => open({ kind: "restore", entry }) }, "Restore the losing version")));
+    may("admin") && lost && h("p", {}, h("button", { onClick: () => open({ kind: "restore", entry, merged }) }, merged ? "Restore the lost columns" : "Restore the losing version")));
 }
 
 export function Kept({ status, act, open, stamp }) {
