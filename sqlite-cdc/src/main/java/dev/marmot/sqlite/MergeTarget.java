@@ -63,9 +63,6 @@ public interface MergeTarget {
    */
   boolean beginRebase(ReplicaRow row);
 
-  /** Whether this transaction has called {@link #forgetLocalWrites}. */
-  boolean hasLostLocalWrites(ReplicaRow row);
-
   /** The key is pending from now on, as if the application had written it. */
   void send(ReplicaRow row);
 

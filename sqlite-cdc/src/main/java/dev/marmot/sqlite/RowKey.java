@@ -14,12 +14,19 @@ public record RowKey(String table, byte[] canonical) {
         && Arrays.equals(canonical, key.canonical);
   }
 
-  /** With the usual factor of 31, about eight rowids of a long run would share each hash. */
   @Override
   public int hashCode() {
-    int hash = table.hashCode();
+    return hash(table.hashCode(), canonical);
+  }
+
+  /**
+   * Hashes a canonical key for a map in memory. With the usual factor of 31, about eight rowids of
+   * a long run would share each hash.
+   */
+  public static int hash(int table, byte[] canonical) {
+    int hash = table;
     for (byte next : canonical) {
-      hash = 257 * hash + next;
+      hash = 257 * hash + (next & 0xff);
     }
     return hash;
   }

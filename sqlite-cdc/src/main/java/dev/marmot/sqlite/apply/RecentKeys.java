@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.RowKey;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,11 +40,7 @@ final class RecentKeys {
 
     @Override
     public int hashCode() {
-      int hash = Long.hashCode(table);
-      for (byte part : canonical) {
-        hash = 257 * hash + (part & 0xff); // with the usual 31, neighbouring numbers collide
-      }
-      return hash;
+      return RowKey.hash(Long.hashCode(table), canonical);
     }
 
     long bytes() {

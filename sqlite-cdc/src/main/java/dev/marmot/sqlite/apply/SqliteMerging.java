@@ -225,8 +225,8 @@ final class SqliteMerging implements MergeTarget {
     return true;
   }
 
-  @Override
-  public boolean hasLostLocalWrites(ReplicaRow row) {
+  /** Whether this transaction has called {@link #forgetLocalWrites}. */
+  private boolean hasLostLocalWrites(ReplicaRow row) {
     return state.lost().contains(row.image().keyHash());
   }
 
