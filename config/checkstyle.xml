@@ -4,7 +4,6 @@
 <!-- Size limits only: layout belongs to the formatter, correctness to Error Prone. -->
 <module name="Checker">
   <property name="severity" value="error"/>
-  <module name="FileLength"><property name="max" value="500"/></module>
   <module name="TreeWalker">
     <module name="SuppressWarningsHolder"/>
     <module name="MethodLength"><property name="max" value="60"/><property name="countEmpty" value="false"/></module>

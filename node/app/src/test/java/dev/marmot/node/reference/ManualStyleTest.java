@@ -13,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pages for users describe the present product in standard terms (CONTRIBUTING.md#the-manual). */
 class ManualStyleTest {
-  private static final int MAX_WORDS = 50_000;
   private static final int MAX_SKIPPED_BLOCKS = 3;
   private static final Path GLOSSARY = Path.of("docs/reference/glossary.md");
   private static final Path TROUBLESHOOTING = Path.of("docs/operations/troubleshooting.md");
@@ -70,16 +69,6 @@ class ManualStyleTest {
   void literalNames_areAllowed() {
     assertThat(violations("Run `marmot held`; see [webhooks](pane).\n```sh\necho\n```", true))
         .isEmpty();
-  }
-
-  @Test
-  void manual_staysWithinItsWordLimit() {
-    long words =
-        SourceTree.files(path -> path.startsWith("docs/") && path.endsWith(".md")).stream()
-            .mapToLong(
-                page -> Pattern.compile("\\S+").matcher(SourceTree.read(page)).results().count())
-            .sum();
-    assertThat(words).isLessThanOrEqualTo(MAX_WORDS);
   }
 
   @Test

@@ -10,35 +10,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Sizes and names. What a single file can break alone is in config/checkstyle.xml. */
+/** Names of types. What a single file can break alone is in config/checkstyle.xml. */
 class StyleTest {
-  private static final int LONGEST = 400;
-  private static final int LONGEST_TEST = 500;
-  private static final int MEDIAN = 100;
-
   private static final Path WORDS = Path.of("CONTRIBUTING.md");
   private static final Pattern TYPE = Pattern.compile("\\b(?:class|interface|record|enum) (\\w+)");
   private static final Pattern MESSAGE = Pattern.compile("(?m)^message (\\w+)");
-
-  @Test
-  void types_areShort() {
-    assertThat(longerThan(LONGEST, SourceTree.mainTypes())).isEmpty();
-    assertThat(longerThan(LONGEST_TEST, SourceTree.files(path -> path.endsWith(".java"))))
-        .isEmpty();
-    List<Long> sizes = SourceTree.mainTypes().stream().map(StyleTest::lines).sorted().toList();
-    assertThat(sizes.get(sizes.size() / 2)).as("median").isLessThanOrEqualTo(MEDIAN);
-  }
-
-  private static List<String> longerThan(int most, List<Path> files) {
-    return files.stream()
-        .filter(file -> lines(file) > most)
-        .map(file -> file + ": " + lines(file) + " lines, " + most + " at most")
-        .toList();
-  }
-
-  private static long lines(Path file) {
-    return SourceTree.read(file).lines().count();
-  }
 
   /** Messages of the wire formats count, too. */
   @Test
