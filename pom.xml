@@ -61,6 +61,8 @@
     <sqlite.version>3.54.1.0</sqlite.version>
     <!-- Most tests are over before the second compiler has paid off. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
+    <!-- A JUnit tag expression; see the profiles "slow" and "named-tests". -->
+    <test.tags>!slow</test.tags>
     <uplot.version>1.6.30</uplot.version>
     <vertx.version>5.0.12</vertx.version>
     <!-- The gRPC, schema and annotation modules, which run on any Vert.x 5.0 core. -->
@@ -385,6 +387,7 @@
           <configuration>
             <argLine>${test.jvm}</argLine>
             <forkCount>2</forkCount>
+            <groups>${test.tags}</groups>
             <!-- The longest classes have late names, and should begin early. -->
             <runOrder>reversealphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -577,6 +580,27 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- A test that -Dtest names runs whatever its tags are. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <test.tags>any() | none()</test.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Only the tests with the tag "slow", which the default build leaves out. -->
+      <id>slow</id>
+      <properties>
+        <skipITs>true</skipITs>
+        <test.tags>slow</test.tags>
+      </properties>
+    </profile>
     <profile>
       <!-- Only the tests that kill processes for minutes; CI runs them after all others. -->
       <id>campaigns</id>
