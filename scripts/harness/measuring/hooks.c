@@ -1,4 +1,4 @@
-/* One workload of scripts/bench-hooks: bench PLAIN HOOKED WORKLOAD ROWS. Writes the same rows to
+/* One workload of scripts/check trigger-cost: bench PLAIN HOOKED WORKLOAD ROWS. Writes the same rows to
  * both files, a block to one, then a block to the other, so that whatever else the machine does
  * meets both. Prints ns per row: of the plain file by the clock and of processor time, then of the
  * other. */
@@ -31,7 +31,7 @@ static uint64_t next_random(uint64_t *seed) {
 
 static void check(struct side *side, int result) {
   if (result != SQLITE_OK && result != SQLITE_DONE && result != SQLITE_ROW) {
-    fprintf(stderr, "bench-hooks: %s\n", sqlite3_errmsg(side->db));
+    fprintf(stderr, "trigger-cost: %s\n", sqlite3_errmsg(side->db));
     exit(1);
   }
 }

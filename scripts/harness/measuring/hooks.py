@@ -44,8 +44,8 @@ WORKLOADS = [
 
 
 def options():
-    """Those of scripts/bench-hooks."""
-    made = command.parser("bench-hooks", """\
+    """Those of scripts/check trigger-cost."""
+    made = command.parser("check trigger-cost", """\
 What Marmot's hooks cost an application's own writes: the same work on a file with and without them,
 in turns, with the most that each ratio may be.
 
@@ -149,7 +149,7 @@ def bench(home, chosen):
 
 
 def main():
-    """scripts/bench-hooks."""
+    """scripts/check trigger-cost."""
     chosen = options().parse_args()
     with command.folder(chosen.dir, "bench") as home:
         good = bench(home, chosen)

@@ -4,13 +4,13 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, disk, distance, feed, join, large, merging, pause, pure, restore, scale, schema, search,
-               speed, sweeps, tables, unchanged)
+from . import (answers, busy, disk, distance, feed, join, large, merging, modes, pause, pure, restore, scale, schema,
+               search, speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
-                "search": search, "merging": merging}
+                "search": search, "merging": merging, "modes": modes}
 
 
 def measurement(name):
@@ -33,6 +33,7 @@ def chosen(words):
 Measures clusters on this machine and prints the figures with their targets.
 
   speed  starts, latency of one-row commits, throughput of a bulk load (the default)
+  modes  latency, throughput, CPU time and memory, with default options and with one primary (Linux)
   large  one transaction of a million rows into a table with four indexes, under load
   join   a node without a file joins a cluster with a database of 1 GiB, under load
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
@@ -55,8 +56,9 @@ Measures clusters on this machine and prints the figures with their targets.
 Starts nodes as `scripts/marmot run` does, on loopback. Needs the built jar, and for join the sqlite3 tool.
 Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("what", nargs="*", type=measurement, metavar="MEASUREMENT", help="one or more of those above")
-    made.add_argument("--rows", type=int, default=100_000, help="speed, merging: rows of a bulk load (%(default)s)")
-    made.add_argument("--commits", type=int, default=300, help="speed, merging: one-row commits (%(default)s)")
+    made.add_argument("--rows", type=int, default=100_000,
+                      help="speed, modes, merging: rows of a bulk load (%(default)s)")
+    made.add_argument("--commits", type=int, default=300, help="speed, modes, merging: one-row commits (%(default)s)")
     made.add_argument("--large-rows", type=int, default=1_000_000, help="large: rows of the transaction (%(default)s)")
     made.add_argument("--schema-rows", type=int, default=1_000_000, help="schema: rows of the table (%(default)s)")
     made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
@@ -66,7 +68,7 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,
-                      help="pause: how often each leader falls silent; --against: runs of each build"
+                      help="pause: how often each leader falls silent; modes, --against: runs of each cluster"
                            " (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
@@ -78,6 +80,8 @@ Exit code 0: measured, whether or not the targets are met.""")
     options.what = options.what or [speed]
     if options.against and (not {schema, merging} & set(options.what) or options.rounds < 1):
         made.error("--against needs the measurement schema or merging, and at least one round")
+    if modes in options.what and (min(options.rounds, options.rows) < 1 or options.commits < 3):
+        made.error("modes needs at least one round, one row and three commits")
     if merging in options.what and not options.against:
         made.error("merging needs --against")
     if "ADD COLUMN" in options.without and "a rebuild" not in options.without and options.against:
