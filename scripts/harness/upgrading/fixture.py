@@ -6,24 +6,43 @@ import subprocess
 import zipfile
 
 from ..cluster import Cluster, new_nodes
-from .stopped import LARGE, StoppedCluster
+from .stopped import LARGE, Listing, StoppedCluster
+from .stopped_modes import StoppedPrimary, StoppedWriters
 
 
 def write(home: str, old: str, is_format_one: bool, target: str) -> None:
-    """Writes a ZIP file, compressed by zstd with the large row as its dictionary: the test computes that row."""
+    """Stores a cluster of format 1 or 2."""
     nodes = new_nodes(home, 3, "--shards=2", *([] if is_format_one else ["--replicate-schema=off"]))
     for node in nodes:
         node.launcher = old
     with Cluster(nodes) as cluster:
         stopped = StoppedCluster(home, cluster, keeps_both=not is_format_one)
         stopped.make()
+    _pack(home, stopped.listings, target)
+
+
+def write_mode(home: str, old: str, writers: str, target: str) -> None:
+    """Stores a cluster of format 3 or later that has default options, apart from --writers."""
+    nodes = new_nodes(home, 3, *(["--writers=primary"] if writers == "primary" else []))
+    for node in nodes:
+        node.launcher = old
+    with Cluster(nodes) as cluster:
+        stopped: StoppedPrimary | StoppedWriters
+        stopped = StoppedPrimary(home, cluster) if writers == "primary" else StoppedWriters(home, cluster)
+        stopped.make()
+    pathlib.Path(home, "expected.json").write_text(json.dumps(stopped.expected, indent=1), "utf-8")
+    _pack(home, stopped.listings, target)
+
+
+def _pack(home: str, listings: dict[int, Listing], target: str) -> None:
+    """Writes a ZIP file, compressed by zstd with the large row as its dictionary: the test computes that row."""
     root = pathlib.Path(home)
-    files = [root / "expected.db", *root.glob("n?/app.db"), *root.glob("n?/app.db-wal"), *root.glob("n?/raft/**/*")]
+    files = [file for name in ("expected.*", "n?/app.db", "n?/app.db-wal", "n?/raft/**/*") for file in root.glob(name)]
     with zipfile.ZipFile(root / "fixture.zip", "w") as archive:
         for file in sorted(files):
             if file.name != "in_use.lock":  # names the host
                 archive.write(file, file.relative_to(root))
-        for number, listed in stopped.listings.items():
+        for number, listed in listings.items():
             archive.writestr(f"n{number}/conflicts.json", json.dumps({"conflicts": listed["conflicts"]}))
             archive.writestr(f"n{number}/held.json", json.dumps({"rows": listed["held"]}))
     (root / "large").write_bytes(LARGE)

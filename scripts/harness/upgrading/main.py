@@ -1,4 +1,5 @@
-"""The command scripts/check-upgrade."""
+"""The command scripts/check upgrade."""
+import argparse
 import os
 import re
 import subprocess
@@ -6,10 +7,11 @@ from pathlib import Path
 
 from .. import command
 from ..node import SCRIPTS
-from . import fixture, format_one, rolling
+from . import fixture, format_one, rolling, rolling_modes
 
 # By the format that each writes.
-RELEASES = {1: "a5c660d", 2: "3d83bddd"}
+RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357"}
+MODES = ("all", "primary")
 
 
 def build(commit: str, folder: str) -> str:
@@ -20,34 +22,55 @@ def build(commit: str, folder: str) -> str:
     subprocess.run(["tar", "-x", "-C", folder], input=sources, check=True)
     # Error Prone only checks, and takes half the time of the build.
     pom = Path(folder, "pom.xml")
-    pom.write_text(re.sub("<arg>-Xplugin:ErrorProne[^<]*</arg>", "", pom.read_text("utf-8")), "utf-8")
+    pom.write_text(re.sub(">-Xplugin:ErrorProne[^<]*<", ">-g<", pom.read_text("utf-8")), "utf-8")
     launcher = os.path.join(folder, "scripts", "marmot")
     subprocess.run([launcher, "--version"], check=True)
     return launcher
 
 
+def _format(commit: str) -> int:
+    """The format of the newest release that a commit includes."""
+    for number, release in sorted(RELEASES.items(), reverse=True):
+        if commit.startswith(release) or subprocess.run(["git", "merge-base", "--is-ancestor", release, commit],
+                                                        cwd=SCRIPTS, check=False).returncode == 0:
+            return number
+    raise RuntimeError(f"{commit} follows no release: name one of {', '.join(RELEASES.values())} or a later commit")
+
+
+def _run(commit: str, home: str, options: argparse.Namespace) -> None:
+    stored = _format(commit)
+    if stored < 3 and options.writers:
+        raise RuntimeError(f"{commit} has format {stored}, which has no modes: omit --writers")
+    os.makedirs(home)
+    old = options.launcher or build(commit, os.path.join(home, "old"))
+    if options.fixture and stored < 3:
+        fixture.write(home, old, stored == 1, options.fixture)
+    elif options.fixture:
+        fixture.write_mode(home, old, options.writers or "all", options.fixture)
+    elif stored == 1:
+        format_one.check(home, old)
+    elif stored == 2:
+        rolling.check(home, old)
+    else:
+        for writers in [options.writers] if options.writers else MODES:
+            print(f" with --writers {writers}", flush=True)
+            rolling_modes.check(os.path.join(home, writers), old, has_primary=writers == "primary")
+
+
 def main() -> None:
-    """scripts/check-upgrade."""
-    parser = command.parser("check-upgrade", f"""\
+    """scripts/check upgrade."""
+    parser = command.parser("check upgrade", f"""\
 Builds an earlier release, runs three nodes of it, and upgrades them to this version: from format 1 ({RELEASES[1]})
-after all have stopped, otherwise one by one while applications write. Without a commit, checks both releases.
+after all have stopped, otherwise one by one while applications write. Without a commit, checks every release.
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict or rejected row was lost.""")
-    parser.add_argument("commit", nargs="?", help=f"{RELEASES[1]}, {RELEASES[2]}, or another commit of format 2")
+    parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
+    parser.add_argument("--writers", choices=MODES, help="from format 3 on: only this mode; a fixture defaults to all")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()
-    if (options.launcher or options.fixture) and not options.commit:
-        parser.error("--launcher and --fixture need a commit")
+    if (options.launcher or options.fixture or options.writers) and not options.commit:
+        parser.error("--launcher, --writers and --fixture need a commit")
     with command.folder(options.dir, "upgrade") as folder:
         for commit in [options.commit] if options.commit else RELEASES.values():
             print(f"from {commit}", flush=True)
-            home = os.path.join(folder, commit.replace("/", "-"))
-            os.makedirs(home)
-            old = options.launcher or build(commit, os.path.join(home, "old"))
-            is_format_one = commit.startswith(RELEASES[1])
-            if options.fixture:
-                fixture.write(home, old, is_format_one, options.fixture)
-            elif is_format_one:
-                format_one.check(home, old)
-            else:
-                rolling.check(home, old)
+            _run(commit, os.path.join(folder, commit.replace("/", "-")), options)

@@ -17,11 +17,23 @@ def _formats(node: Node) -> str:
     return f"{status['clusterFormat']} of {[member['supportedFormat'] for member in status['members']]}"
 
 
-def _expect_formats(node: Node, wanted: str) -> None:
+def expect_formats(node: Node, wanted: str) -> None:
+    """Waits until a node reports this format of the cluster, and these of its members."""
     try:
         wait(lambda: _formats(node) == wanted, "the formats", 30)
     finally:
         expect(f"{node.name} reports format", _formats(node), wanted)
+
+
+def kill_first_start(node: Node, file: str) -> None:
+    """Starts this version, and kills it soon after it replaces a file that it writes when it opens the database."""
+    node.launcher = LAUNCHER
+    with open(os.path.join(node.raft, f"node-{node.number}", file), "rb") as former:
+        node.start()
+        wait(lambda: os.fstat(former.fileno()).st_nlink == 0 or node.failure(), "the start", pause=0.001)
+    time.sleep(0.1 * (node.number - 1))
+    if not node.kill():
+        raise RuntimeError(node.failure())
 
 
 def _upgrade(cluster: Cluster, node: Node, oracle: Oracle) -> None:
@@ -32,12 +44,7 @@ def _upgrade(cluster: Cluster, node: Node, oracle: Oracle) -> None:
     other.create(f"UPDATE item SET v='loses' WHERE id={node.number}")
     other.ask("/api/v1/position", 60)
     oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
-    node.launcher = LAUNCHER
-    with open(os.path.join(node.raft, f"node-{node.number}", "epoch"), "rb") as epochs:
-        node.start()  # replaces that file just before it converts its SQLite file
-        wait(lambda: os.fstat(epochs.fileno()).st_nlink == 0 or node.failure(), "the start", pause=0.001)
-    time.sleep(0.1 * (node.number - 1))
-    node.kill()
+    kill_first_start(node, "epoch")
     node.start()
     cluster.await_ready()
     for author in cluster.nodes:
@@ -70,10 +77,10 @@ def check(home: str, old: str) -> None:
         with Writers(nodes, 0.02) as writers:
             _upgrade(cluster, one, oracle)
             _upgrade(cluster, two, oracle)
-            _expect_formats(one, "2 of [3, 3, 2]")
+            expect_formats(one, "2 of [3, 3, 2]")
             _upgrade(cluster, three, oracle)
             for node in nodes:
-                _expect_formats(node, "3 of [3, 3, 3]")
+                expect_formats(node, "3 of [3, 3, 3]")
         barrier(one)
         oracle.check(nodes)
         raft, pane = free_ports(2)

@@ -36,6 +36,14 @@ def barrier(node: Node) -> None:
     node.ask("/api/v1/barrier?timeout=60s", 70, "POST")
 
 
+def await_committed(writer: Node, locked: Node) -> None:
+    """Returns when a node whose file is locked knows that the writer's changes are committed."""
+    wait(lambda: int(writer.status().get("pendingChanges", 0)) == 0, f"{writer.name} to send its changes")
+    position = int(writer.status()["positionIndex"])
+    wait(lambda: int(locked.status()["logs"][0]["committed"]) >= position, f"{locked.name} to learn of them")
+    time.sleep(1)  # the shards tell their followers separately
+
+
 class StoppedCluster:
     """Three nodes at three positions. Confined to the main thread.
 
@@ -95,10 +103,7 @@ class StoppedCluster:
     def _commit(self, locked: Node, sql: str) -> None:
         """Writes on node 1, and returns when the locked node knows that this is committed."""
         self.one.create(f"BEGIN; {sql}; COMMIT")
-        wait(lambda: int(self.one.status().get("pendingChanges", 0)) == 0, "node 1 to send its changes")
-        position = int(self.one.status()["positionIndex"])
-        wait(lambda: int(locked.status()["logs"][0]["committed"]) >= position, f"{locked.name} to learn of them")
-        time.sleep(1)  # the shards tell their followers separately
+        await_committed(self.one, locked)
 
     def _leave_three_behind(self) -> None:
         wins = ("UPDATE item SET v='wins' WHERE id=2; INSERT OR REPLACE INTO account VALUES(101, 'taken');"

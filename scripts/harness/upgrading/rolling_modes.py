@@ -1,0 +1,98 @@
+"""The upgrade from format 3: one node after the other under load, with default options or with a primary."""
+import contextlib
+import json
+import os
+from urllib.parse import quote
+
+from ..cluster import Cluster, new_nodes
+from ..command import expect
+from ..node import Node, wait
+from . import load
+from .oracle import Oracle, rows
+from .primary import make_primary
+from .rolling import SCHEMA, expect_formats, kill_first_start
+from .stopped import barrier
+
+Loads = dict[Node, load.Load]
+
+
+def _restart(cluster: Cluster, node: Node) -> None:
+    kill_first_start(node, "generation")
+    node.start()
+    cluster.await_ready()
+
+
+def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> None:
+    """Each node returns with a backlog, in which one commit conflicts."""
+    for node in cluster.nodes:
+        loads[node].await_commits(20)
+        # Format 3 stores no before-images, so an update that is unsent at a stop can overwrite concurrent increments.
+        loads[node].shares_row = False
+        loads[node].await_commits(1)
+        barrier(node)
+        node.stop()
+        other = cluster.nodes[node.number % 3]
+        other.create(f"UPDATE item SET v='loses {node.number}' WHERE id={node.number}")
+        other.ask("/api/v1/position", 60)
+        oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
+        _restart(cluster, node)
+        barrier(node)
+        loads[node].shares_row = True
+
+
+def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
+    """Each node is stopped as the primary, and is the primary again once upgraded: both versions follow each other."""
+    for node in cluster.nodes:
+        make_primary(cluster.nodes, node)
+        loads[node].await_commits(20)
+        node.stop()
+        _restart(cluster, node)
+        make_primary(cluster.nodes, node)
+        loads[node].await_commits(20)
+
+
+def _expect_losers(node: Node, wanted: list[str]) -> None:
+    """An error unless exactly these values lost."""
+    def losers() -> list[str]:
+        return sorted(" ".join(column["value"] for column in entry["losing"]) for entry in node.conflicts())
+    try:
+        wait(lambda: len(losers()) >= len(wanted), "the conflicts", 30)
+    finally:
+        expect(f"the conflict log of {node.name}", str(losers()), str(wanted))
+
+
+def check(home: str, old: str, has_primary: bool) -> None:
+    """old: the launcher of a release of format 3."""
+    one, _, three = nodes = new_nodes(home, 3, *(["--writers=primary"] if has_primary else []))
+    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA)
+    for node in nodes:
+        node.launcher = old
+        node.create(SCHEMA + load.SCHEMA)
+    with Cluster(nodes) as cluster:
+        cluster.start()
+        rules = json.loads(one.ask(f"/api/v1/policy/change?add={quote(load.COUNTER)}", 60, "POST"))["rules"]
+        barrier(one)
+        with contextlib.ExitStack() as running:
+            loads = {node: running.enter_context(load.Load(node, has_primary)) for node in nodes}
+            if has_primary:
+                _upgrade_primaries(cluster, loads)
+            else:
+                _upgrade_writers(cluster, loads, oracle)
+            newest = one.status()["members"][0]["supportedFormat"]
+            for node in nodes:
+                expect_formats(node, f"{newest} of {[newest] * 3}")
+            loads[three].await_commits(20)
+        commits = [commit for each in loads.values() for commit in each.commits]
+        oracle.expect(f"BEGIN; {';'.join(commits)}; COMMIT")
+        print(f"  the applications committed {len(commits)} transactions", flush=True)
+        for node in nodes:
+            barrier(node)
+        # Not under load: in 1.0.0, a migration makes the pending updates of every table overwrite whole rows.
+        oracle.write(three, "ALTER TABLE item ADD COLUMN added DEFAULT 'after the upgrade'")
+        barrier(three)
+        oracle.check(nodes)
+        for node in nodes:
+            _expect_losers(node, [] if has_primary else ["loses 1", "loses 2", "loses 3"])
+            expect("its policy", str(json.loads(node.ask("/api/v1/policy"))["rules"]), str(rules))
+            expect("its integrity", str(rows(node.db, "pragma_integrity_check")), "[('ok',)]")
+        expect("verify", json.dumps(json.loads(one.ask("/api/v1/verify", 60, "POST"))["report"]), '"equal": true')
