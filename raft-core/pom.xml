@@ -101,6 +101,7 @@
                   <artifact>org.apache.ratis:*</artifact>
                   <excludes>
                     <!-- Replaced by patches. -->
+                    <exclude>org/apache/ratis/server/raftlog/segmented/BufferedWriteChannel.class</exclude>
                     <exclude>org/apache/ratis/util/AtomicFileOutputStream.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>

@@ -1,6 +1,7 @@
 package dev.marmot.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -8,6 +9,9 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.ratis.TestCluster.Seen;
+import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
+import java.io.File;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +29,19 @@ class DiskFullTest {
   void reserve_isSmallOnSmallDisks() {
     assertThat(DiskRoom.reserve(1L << 40)).isEqualTo(16 << 20);
     assertThat(DiskRoom.reserve(100L << 20)).isEqualTo(5 << 20);
+  }
+
+  /** Closing the disk unmounts it, which fails while a file on it is open. */
+  @Test
+  void segmentThatCannotBeCreated_isNotLeftOpen() throws Exception {
+    try (SmallDisk disk = SmallDisk.mount(directory.resolve("n1"), 1)) {
+      disk.fill();
+      File segment = directory.resolve("n1/log_inprogress_0").toFile();
+      ByteBuffer buffer = ByteBuffer.allocate(1024);
+      assertThatThrownBy(
+              () -> new SegmentedRaftLogOutputStream(segment, false, 1 << 20, 64 << 10, buffer))
+          .matches(DiskRoom::isFull);
+    }
   }
 
   @Test
