@@ -26,8 +26,6 @@
     <jboss-logging.version>3.6.1.Final</jboss-logging.version>
     <elytron.version>2.9.4.Final</elytron.version>
     <checkstyle.version>12.3.1</checkstyle.version>
-    <!-- An argument of the compiler. Any other, as in -Derror.prone=-g, builds without these checks. -->
-    <error.prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</error.prone>
     <errorprone.version>2.42.0</errorprone.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <grpc.version>1.83.1</grpc.version>
@@ -415,26 +413,12 @@
           <debuglevel>source,lines</debuglevel>
           <showWarnings>true</showWarnings>
           <fork>false</fork>
+          <proc>none</proc>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-options</arg>
             <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
             <arg>-XDstringConcat=inline</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>${error.prone}</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -538,14 +522,6 @@
             </sortPom>
           </pom>
         </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>verify</phase>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -567,19 +543,42 @@
             <version>${checkstyle.version}</version>
           </dependency>
         </dependencies>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>verify</phase>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <!-- Error Prone and NullAway, which triple the time to compile: scripts/check java. -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- A test that -Dtest names runs whatever its tags are. -->
       <id>named-tests</id>
@@ -602,7 +601,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Only the tests that kill processes for minutes; CI runs them after all others. -->
+      <!-- Only the tests that kill processes for minutes; scripts/check processes runs them. -->
       <id>campaigns</id>
       <properties>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>

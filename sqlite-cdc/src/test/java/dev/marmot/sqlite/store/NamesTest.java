@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -107,6 +108,7 @@ final class NamesTest extends WithReplicas {
         "%k, %c UNIQUE, v, live, PRIMARY KEY(%k, v)",
         "%k TEXT PRIMARY KEY, %c UNIQUE, v, live) WITHOUT ROWID --"
       })
+  @Tag("slow")
   void everyNameForTablesAndColumns(String columns) throws SQLException {
     List<String> schema = new ArrayList<>();
     for (String name : NAMES) {

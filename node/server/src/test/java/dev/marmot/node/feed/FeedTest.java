@@ -54,13 +54,14 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The feed of one real node. Clusters, kills and the servers of others: scripts/check-feed and
- * scripts/check-stores.
+ * The feed of one real node. Clusters, kills and the servers of others: scripts/check feed and
+ * scripts/check stores.
  */
 @Timeout(120)
 final class FeedTest {
@@ -255,6 +256,7 @@ final class FeedTest {
   }
 
   @Test
+  @Tag("slow")
   void browser_goesOnWhereItWas_butNotInAnotherHistory() throws Exception {
     long seen = write("INSERT INTO line VALUES('seen')");
     long next = write("INSERT INTO line VALUES('next')");
@@ -330,6 +332,7 @@ final class FeedTest {
   }
 
   @Test
+  @Tag("slow")
   void sinkThatIsAway_holdsNothingBack_andIsToldToBeginAgain() throws Exception {
     QueueSinks.AWAY.set(true);
     long first = position();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Comparing, repairing and saving a cluster while applications write. */
-class VerifyIT {
+class VerifyCampaign {
   private static final String SCHEMA =
       """
       CREATE TABLE accounts(id INTEGER PRIMARY KEY, balance INTEGER);
