@@ -1,4 +1,4 @@
-// For the JavaScript files that scripts/check-code selects.
+// For the JavaScript files that scripts/check code selects.
 import js from "@eslint/js";
 import globals from "globals";
 

@@ -1,4 +1,4 @@
-"""The command scripts/check-discovery."""
+"""The command scripts/check discovery."""
 import contextlib
 import os
 import pathlib
@@ -116,8 +116,8 @@ def clone(original, other):
 
 
 def main():
-    """scripts/check-discovery."""
-    options = command.parser("check-discovery", """\
+    """scripts/check discovery."""
+    options = command.parser("check discovery", """\
 Starts nodes with one command line, each on a machine of its own, through SRV records, through addresses of one name and
 through a file, and gives them other addresses under load. Linux, as root; needs iproute2 and dnsmasq.
 Exit code 0: all found each other every time, and nothing was lost.""").parse_args()

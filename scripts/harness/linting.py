@@ -6,10 +6,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
 
+from . import pins
+
 ROOT = Path(__file__).resolve().parents[2]
 PREDATING = "config/predating-files.txt"
 SKIPPED = {".git", "target", "try", "node_modules", "__pycache__"}
-ESLINT_PACKAGES = ["eslint@9.39.5", "@eslint/js@9.39.5", "globals@17.14.0"]
 
 
 @dataclass(frozen=True)
@@ -52,7 +53,7 @@ def _install_eslint() -> list[str]:
     home = ROOT / "target/eslint"
     home.mkdir(parents=True, exist_ok=True)
     subprocess.run(["npm", "install", "--silent", "--no-audit", "--no-fund", "--no-update-notifier",
-                    "--ignore-scripts", "--prefix", str(home), *ESLINT_PACKAGES], check=True)
+                    "--ignore-scripts", "--prefix", str(home), *pins.ESLINT.split()], check=True)
     config = shutil.copy(ROOT / "config/eslint.config.mjs", home)
     return [str(home / "node_modules/.bin/eslint"), "--max-warnings=0", f"--config={config}"]
 

@@ -25,8 +25,9 @@ class Options(unittest.TestCase):
         self.assertIn("cannot measure speeed: choose from speed, large", told.getvalue())
 
     def test_every_command_explains_itself(self):
-        for name in ("bench-hooks", "torture", "check-starts", "measure", "properties", "simulate"):
-            told = subprocess.run([os.path.join(SCRIPTS, name), "--help"], capture_output=True, text=True, check=True)
+        for name in ("check", "check trigger-cost", "check starts", "check properties", "torture", "measure",
+                     "simulate"):
+            told = subprocess.run(f"./{name} --help".split(), cwd=SCRIPTS, capture_output=True, text=True, check=True)
             self.assertIn("Exit code 0:", told.stdout, name)
 
 

@@ -1,6 +1,7 @@
 """Programs and servers of others."""
 import hashlib
 import os
+import shutil
 import socket
 import subprocess
 import sys
@@ -24,9 +25,19 @@ def installed(*packages):
     folder = os.path.join(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{name}")
     if not os.path.exists(os.path.join(folder, "complete")):
         output(sys.executable, "-m", "venv", folder)
-        output(os.path.join(folder, "bin", "pip"), "install", "--no-compile", *packages)
+        output(os.path.join(folder, "bin", "pip"), "install", "--no-compile", "--disable-pip-version-check", *packages)
         os.mkdir(os.path.join(folder, "complete"))
     return os.path.join(folder, "bin")
+
+
+def conda_program(pin: str, program: str) -> str:
+    """The path of a program in a package of conda-forge, which is kept for the next run."""
+    folder = os.path.join(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{pin.replace('=', '-')}")
+    if not os.path.exists(os.path.join(folder, program)):
+        if not shutil.which("micromamba"):
+            raise RuntimeError(f"{pin} is missing; install it, or micromamba, with which this script does")
+        output("micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", pin)
+    return os.path.join(folder, program)
 
 
 class Service(Program):

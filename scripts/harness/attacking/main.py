@@ -1,4 +1,4 @@
-"""The command scripts/attack."""
+"""The command scripts/check attack."""
 import concurrent.futures
 import contextlib
 import pathlib
@@ -93,8 +93,8 @@ def attack(target):
 
 
 def main():
-    """scripts/attack."""
-    options = command.parser("attack", """\
+    """scripts/check attack."""
+    options = command.parser("check attack", """\
 Starts a cluster on loopback with certificates, a cluster secret and users, and attacks both of its ports while
 applications write. Needs Linux and the built jar. Exit code 0: all were refused, and nothing was lost.""").parse_args()
     with command.folder(options.dir, "attack") as home:

@@ -1,4 +1,4 @@
-"""Unmodified applications on a cluster and on a plain SQLite file, for scripts/check-applications.
+"""Unmodified applications on a cluster and on a plain SQLite file, for scripts/check applications.
 
 driver    what each application's module implements: install, start, stop, write, read
 client    HTTP on loopback

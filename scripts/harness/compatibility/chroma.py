@@ -7,13 +7,12 @@ of one large collection from copy to copy, as an operator would, and leaves thos
 import shutil
 from pathlib import Path
 
+from .. import pins
 from ..tools import installed
 from .answers import Answers
 from .client import Client
 from .driver import Driver, Site
 
-VERSION = "1.5.9"
-PACKAGE = f"chromadb=={VERSION}"
 RECORDS = {"small": 30, "copied": 600, "left": 600}  # in each batch
 ANIMALS = ("marmot", "beaver", "otter")
 
@@ -21,7 +20,7 @@ ANIMALS = ("marmot", "beaver", "otter")
 class Chroma(Driver):
     """Three collections, with queries by metadata, by text and by vector."""
 
-    name, version = "chroma", VERSION
+    name, version = "chroma", pins.version(pins.CHROMA[0])
 
     def __init__(self, site: Site) -> None:
         super().__init__(site)
@@ -31,13 +30,13 @@ class Chroma(Driver):
 
     @classmethod
     def install(cls, packages: Path) -> None:
-        installed(PACKAGE)
+        installed(*pins.CHROMA)
 
     def start(self) -> None:
         for folder in self.site.shared.iterdir():
             shutil.copytree(folder, self.data / folder.name, dirs_exist_ok=True)
         self.environment["ANONYMIZED_TELEMETRY"] = "False"
-        self.serve(self.name, [f"{installed(PACKAGE)}/chroma", "run", "--host=127.0.0.1", f"--port={self.port}",
+        self.serve(self.name, [f"{installed(*pins.CHROMA)}/chroma", "run", "--host=127.0.0.1", f"--port={self.port}",
                                f"--path={self.data}"], self.port)
 
     def stop(self) -> None:

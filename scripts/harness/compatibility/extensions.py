@@ -1,8 +1,8 @@
-"""The command scripts/check-extensions: a schema that needs sqlite-vec, on a cluster and on a plain file."""
+"""The command scripts/check extensions: a schema that needs sqlite-vec, on a cluster and on a plain file."""
 import sys
 from pathlib import Path
 
-from .. import command
+from .. import command, pins
 from ..cluster import Cluster, new_nodes
 from ..migrating.single_writer import node_problems, settle
 from ..tools import installed, output
@@ -46,12 +46,12 @@ def problems(home: str, library: Path) -> list[str]:
 
 
 def main() -> None:
-    """scripts/check-extensions."""
-    chosen = command.parser("check-extensions", """\
+    """scripts/check extensions."""
+    chosen = command.parser("check extensions", """\
 Installs sqlite-vec, and checks that a vector index which triggers fill answers on two nodes as on a plain file.
 
 Needs the built jar and sqlite3. Exit code 0: it does.""").parse_args()
-    library = next(Path(installed("sqlite-vec==0.1.9")).parent.glob("lib/*/site-packages/sqlite_vec/vec0.*"))
+    library = next(Path(installed(*pins.SQLITE_VEC)).parent.glob("lib/*/site-packages/sqlite_vec/vec0.*"))
     with command.folder(chosen.dir, "check") as home:
         if found := problems(home, library):
             sys.exit("\n".join(found))

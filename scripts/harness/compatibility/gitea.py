@@ -4,14 +4,15 @@ import os
 import shutil
 from pathlib import Path
 
+from .. import pins
 from ..migrating.tools import Package
 from .answers import Answers, Key
 from .client import Client
 from .driver import PASSWORD, Supervisable
 
-VERSION = "1.25.5"
+VERSION = pins.version(pins.GITEA)
 PROGRAM = f"gitea-{VERSION}/bin/gitea"
-PACKAGE = Package(f"micromamba create -q -y -p {{packages}}/gitea-{VERSION} -c conda-forge gitea={VERSION}",
+PACKAGE = Package(f"micromamba create -q -y -p {{packages}}/gitea-{VERSION} -c conda-forge {pins.GITEA}",
                   f"{{packages}}/{PROGRAM}")
 CONFIGURATION = """\
 I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = {root}

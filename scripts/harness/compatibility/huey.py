@@ -2,28 +2,26 @@
 import json
 from pathlib import Path
 
+from .. import pins
 from ..node import wait
 from ..tools import installed
 from .answers import Answers
 from .driver import PROJECTS, Supervisable
 
-VERSION = "3.5.5"
-PACKAGE = f"huey=={VERSION}"
-
 
 class Huey(Supervisable):
     """Tasks with results, scheduled tasks, and a queue without a consumer."""
 
-    name, version = "huey", VERSION
+    name, version = "huey", pins.version(pins.HUEY[0])
     port_count = 0
 
     @classmethod
     def install(cls, packages: Path) -> None:
-        installed(PACKAGE)
+        installed(*pins.HUEY)
 
     def configure(self) -> list[list[str]]:
         self.environment["PYTHONPATH"] = str(PROJECTS / "huey")
-        return [[f"{installed(PACKAGE)}/huey_consumer", "tasks.queue", "--workers=2", "--max-delay=0.2"]]
+        return [[f"{installed(*pins.HUEY)}/huey_consumer", "tasks.queue", "--workers=2", "--max-delay=0.2"]]
 
     def start(self) -> None:
         log = self.site.home / f"{self.name}.log"
@@ -39,4 +37,4 @@ class Huey(Supervisable):
         return self._client("read()")
 
     def _client(self, call: str) -> Answers:
-        return dict(json.loads(self.call(f"{installed(PACKAGE)}/python", "-c", f"import tasks; tasks.{call}")))
+        return dict(json.loads(self.call(f"{installed(*pins.HUEY)}/python", "-c", f"import tasks; tasks.{call}")))

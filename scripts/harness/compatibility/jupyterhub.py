@@ -2,7 +2,7 @@
 import json
 from pathlib import Path
 
-from ..migrating.catalog import ALEMBIC
+from .. import pins
 from ..migrating.tools import Package
 from ..node import wait
 from ..tools import installed
@@ -10,21 +10,19 @@ from .answers import Answers, Key
 from .client import Client
 from .driver import PASSWORD, START_LIMIT, Supervisable
 
-VERSION = "5.3.0"
-PACKAGES = (f"jupyterhub=={VERSION}", *ALEMBIC)
 PROXY = Package("npm install --no-audit --no-fund --no-update-notifier --prefix {packages}/jupyterhub"
-                " configurable-http-proxy@5.3.0", "{packages}/jupyterhub/node_modules/.bin/configurable-http-proxy")
+                f" {pins.JUPYTERHUB_PROXY}", "{packages}/jupyterhub/node_modules/.bin/configurable-http-proxy")
 
 
 class JupyterHub(Supervisable):
     """Users, groups and API tokens, and a login on every copy."""
 
-    name, version = "jupyterhub", VERSION
+    name, version = "jupyterhub", pins.version(pins.JUPYTERHUB[0])
     port_count = 3
 
     @classmethod
     def install(cls, packages: Path) -> None:
-        installed(*PACKAGES)
+        installed(*pins.JUPYTERHUB)
         PROXY.prepare(str(packages))
 
     def configure(self) -> list[list[str]]:
@@ -42,7 +40,7 @@ class JupyterHub(Supervisable):
         self.environment["CONFIGPROXY_AUTH_TOKEN"] = PASSWORD
         return [[PROXY.brings.format(packages=self.site.packages), "--ip=127.0.0.1", f"--port={self.port}",
                  "--api-ip=127.0.0.1", f"--api-port={proxy_port}"],
-                [f"{installed(*PACKAGES)}/jupyterhub", f"--config={configuration}"]]
+                [f"{installed(*pins.JUPYTERHUB)}/jupyterhub", f"--config={configuration}"]]
 
     def start(self) -> None:
         _, hub_port, proxy_port = self.site.ports

@@ -1,4 +1,4 @@
-"""The command scripts/check-applications."""
+"""The command scripts/check applications."""
 import argparse
 import sys
 import time
@@ -21,8 +21,8 @@ DRIVERS: list[type[Driver]] = [Gitea, Wagtail, JupyterHub, MLflow, Chroma, Huey,
 
 
 def options() -> argparse.ArgumentParser:
-    """Those of scripts/check-applications."""
-    parser: argparse.ArgumentParser = command.parser("check-applications", """\
+    """Those of scripts/check applications."""
+    parser: argparse.ArgumentParser = command.parser("check applications", """\
 Installs unmodified applications. Boots each on an empty file of a three-node cluster, restarts it, writes through
 node 1 and reads through the others. Then compares answers and files with those of the same actions on a plain file.
 
@@ -48,7 +48,7 @@ def check(scenario: Scenario) -> bool:
 
 
 def main() -> None:
-    """scripts/check-applications."""
+    """scripts/check applications."""
     chosen = options().parse_args()
     drivers = [driver for driver in DRIVERS if not chosen.only or driver.name in chosen.only]
     packages = chosen.packages.resolve()

@@ -2,28 +2,25 @@
 from pathlib import Path
 from typing import Any
 
-from ..migrating.catalog import ALEMBIC
+from .. import pins
 from ..tools import installed
 from .answers import Answers, Key
 from .client import Client
 from .driver import Driver
 
-VERSION = "3.4.0"
-PACKAGES = (f"mlflow=={VERSION}", *ALEMBIC)
-
 
 class MLflow(Driver):
     """Experiments, runs with parameters, metrics and an artifact, and model versions."""
 
-    name, version = "mlflow", VERSION
+    name, version = "mlflow", pins.version(pins.MLFLOW[0])
 
     @classmethod
     def install(cls, packages: Path) -> None:
-        installed(*PACKAGES)
+        installed(*pins.MLFLOW)
 
     def start(self) -> None:
         self.environment["MLFLOW_DISABLE_TELEMETRY"] = "true"
-        self.serve(self.name, [f"{installed(*PACKAGES)}/mlflow", "server", "--host=127.0.0.1", f"--port={self.port}",
+        self.serve(self.name, [f"{installed(*pins.MLFLOW)}/mlflow", "server", "--host=127.0.0.1", f"--port={self.port}",
                                "--workers=1", f"--backend-store-uri=sqlite:///{self.site.database}",
                                f"--artifacts-destination={self.site.shared}/artifacts"], self.port)
 

@@ -1,4 +1,4 @@
-"""PocketBase with the migrations that check-migrations runs, through its REST API. Its log database stays local."""
+"""PocketBase with the migrations of the migration check, through its REST API. Its log database stays local."""
 from pathlib import Path
 
 from ..migrating.tools import POCKETBASE, PROJECTS

@@ -1,4 +1,4 @@
-"""The comparisons of check-applications tolerate gaps in keys and other values in rows, and nothing else."""
+"""The comparisons of scripts/check applications tolerate gaps in keys and other values in rows, and nothing else."""
 import unittest
 
 from ..migrating.contents import Contents, Table

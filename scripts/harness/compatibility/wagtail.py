@@ -2,7 +2,7 @@
 import re
 from pathlib import Path
 
-from ..migrating.catalog import DJANGO
+from .. import pins
 from ..tools import installed
 from .answers import Answers, Key
 from .client import Client
@@ -20,17 +20,17 @@ WAGTAIL_GRAVATAR_PROVIDER_URL = None
 class Wagtail(Supervisable):
     """Pages with revisions, the search index, and a login on every copy."""
 
-    name, version = "wagtail", DJANGO[0].partition("==")[2]
+    name, version = "wagtail", pins.version(pins.WAGTAIL[0])
 
     @classmethod
     def install(cls, packages: Path) -> None:
-        installed(*DJANGO)
+        installed(*pins.WAGTAIL)
 
     def configure(self) -> list[list[str]]:
         project = self.site.shared / "mysite"
         if not project.exists():
             project.mkdir()
-            self.call(f"{installed(*DJANGO)}/wagtail", "start", "mysite", str(project))
+            self.call(f"{installed(*pins.WAGTAIL)}/wagtail", "start", "mysite", str(project))
             (project / "mysite/settings/local.py").write_text(LOCAL_SETTINGS, encoding="utf-8")
         return [self.manage("runserver", "--noreload", f"127.0.0.1:{self.port}")]
 
@@ -65,7 +65,7 @@ class Wagtail(Supervisable):
 
     def manage(self, *arguments: str) -> list[str]:
         """A call of the site's manage.py."""
-        return [f"{installed(*DJANGO)}/python", str(self.site.shared / "mysite/manage.py"), *arguments]
+        return [f"{installed(*pins.WAGTAIL)}/python", str(self.site.shared / "mysite/manage.py"), *arguments]
 
     def login(self, user: str = "ann") -> Client:
         """A browser with a session."""

@@ -1,20 +1,17 @@
 """Runs Helm on the chart, and validates what it renders against the schemas of Kubernetes."""
 import json
-import os
 import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 from typing import Any
 
+from .. import pins
 from ..command import expect
 from ..node import SCRIPTS
-from ..operating import PACKAGES
-from ..tools import installed, output
+from ..tools import conda_program, installed, output
 
 DIST = Path(SCRIPTS).parent / "node/app/src/dist"
 CHART = str(DIST / "helm/marmot")
-HELM = "kubernetes-helm=4.2.0"
 TO_JSON = "import json, sys, yaml; json.dump([one for one in yaml.safe_load_all(sys.stdin) if one], sys.stdout)"
 
 Manifest = dict[str, Any]
@@ -48,22 +45,14 @@ REFUSED: list[tuple[Manifest, str]] = [
 
 def _find_helm() -> str:
     """The one on the PATH, or else conda-forge's, which is kept for the next run."""
-    found = shutil.which("helm")
-    if found:
-        return found
-    folder = Path(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{HELM.replace('=', '-')}")
-    if not (folder / "bin/helm").exists():
-        if not shutil.which("micromamba"):
-            raise RuntimeError("helm is missing; install it, or micromamba, with which this script does")
-        output("micromamba", "create", "-y", "-p", str(folder), "--override-channels", "-c", "conda-forge", HELM)
-    return str(folder / "bin/helm")
+    return shutil.which("helm") or conda_program(pins.HELM, "bin/helm")
 
 
 class Chart:
     """Installs its tools when it is created, so it needs no network afterwards."""
 
     def __init__(self, home: str) -> None:
-        self.helm, self.tools, self.home = _find_helm(), installed(*PACKAGES), Path(home)
+        self.helm, self.tools, self.home = _find_helm(), installed(*pins.VALIDATORS), Path(home)
 
     def _values(self, values: Manifest) -> str:
         file = self.home / "values.json"

@@ -1,4 +1,4 @@
-"""The command scripts/check-kubernetes."""
+"""The command scripts/check kubernetes."""
 import contextlib
 import sqlite3
 from pathlib import Path
@@ -98,8 +98,8 @@ def run(home: Path, manifests: list[Manifest], story: Callable[[list[Pod]], None
 
 
 def main() -> None:
-    """scripts/check-kubernetes."""
-    parser = command.parser("check-kubernetes", """\
+    """scripts/check kubernetes."""
+    parser = command.parser("check kubernetes", """\
 Lints and renders the Helm chart, then runs Marmot's container of each mode as three processes, with the rendered
 command, environment, DNS records and probes. No Kubernetes runs. Linux, as root; needs iproute2, dnsmasq, and helm or
 micromamba. Exit code 0: all is as the manifests promise.""")

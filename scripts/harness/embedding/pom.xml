@@ -2,7 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- An application with older libraries than Marmot's. scripts/check-embedding sets marmot.version. -->
+  <!-- An application with older libraries than Marmot's. scripts/check embedding sets marmot.version. -->
   <groupId>example</groupId>
   <artifactId>shop</artifactId>
   <version>1</version>

@@ -1,4 +1,4 @@
-"""scripts/check-failover: applications under `marmot run --exec --proxy`, while faults hit the primary.
+"""scripts/check failover: applications under `marmot run --exec --proxy`, while faults hit the primary.
 
 main       options and the table of results
 campaign   the failovers of one application on one cluster

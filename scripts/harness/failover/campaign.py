@@ -95,7 +95,7 @@ class Campaign:
         copy = self._copy(first, "first")
         with running(copy):
             self.workload.seed(copy)
-        introduce(self.nodes, "--shards=1")  # each Raft log adds to the time of a start
+        introduce(self.nodes)
         secret, preloaded = os.urandom(24).hex(), power.library(str(self.home))
         for machine in self.machines:
             with contextlib.closing(contents.connect(str(first))) as db, contextlib.closing(machine.connect()) as own:

@@ -1,4 +1,4 @@
-"""The command scripts/check-failover."""
+"""The command scripts/check failover."""
 import argparse
 import math
 import random
@@ -17,8 +17,8 @@ COLUMNS = (*FAULTS, "acknowledged", "failed", "rolled back", "election s", "outa
 
 
 def options() -> argparse.ArgumentParser:
-    """Those of scripts/check-failover."""
-    parser: argparse.ArgumentParser = command.parser("check-failover", """\
+    """Those of scripts/check failover."""
+    parser: argparse.ArgumentParser = command.parser("check failover", """\
 Runs unmodified applications under --writers primary, --exec and --proxy. Clients write through every proxy while
 the primary is killed, loses its power, is cut off or is paused. Every acknowledged write must then be on every node,
 with its id and owner, the application's invariants must hold, and the files must be equal.
@@ -60,7 +60,7 @@ def print_result(name: str, result: Result) -> None:
 
 
 def main() -> None:
-    """scripts/check-failover."""
+    """scripts/check failover."""
     parser = options()
     chosen = parser.parse_args()
     if chosen.failovers < 1:

@@ -3,6 +3,7 @@ import sqlite3
 import urllib.parse
 from typing import Iterator
 
+from .. import pins
 from ..compatibility import huey
 from ..compatibility.client import Client, Refused
 from ..compatibility.driver import PASSWORD, Supervisable
@@ -114,7 +115,7 @@ class OrderDesk(huey.Huey):
     def configure(self) -> list[list[str]]:
         consumer = super().configure()[0][0]
         return [[consumer, "orders.queue", f"--workers={HUEY_WORKERS}", "--max-delay=0.2"],
-                [f"{installed(huey.PACKAGE)}/python", "-c", "import orders; orders.main()", str(self.port)]]
+                [f"{installed(*pins.HUEY)}/python", "-c", "import orders; orders.main()", str(self.port)]]
 
     def start(self) -> None:
         self.serve("web", self.configure()[1], self.port)

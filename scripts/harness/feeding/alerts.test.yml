@@ -1,4 +1,4 @@
-# Unit tests of the alert rules, for `promtool test rules`. scripts/check-feed runs them.
+# Unit tests of the alert rules, for `promtool test rules`. scripts/check feed runs them.
 rule_files:
   - ../../../docs/operations/marmot-alerts.yml
 evaluation_interval: 1m

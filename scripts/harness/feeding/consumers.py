@@ -1,5 +1,5 @@
 """Programs that keep a file equal, each by one way of the feed. Arguments: the way, the file, and ports."""
-# pylint: disable=import-error  # check-feed installs the clients
+# pylint: disable=import-error  # scripts/check feed installs the clients
 import asyncio
 import http.client
 import http.server

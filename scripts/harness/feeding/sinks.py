@@ -1,4 +1,4 @@
-"""The command scripts/check-feed."""
+"""The command scripts/check feed."""
 import contextlib
 import glob
 import json
@@ -8,7 +8,7 @@ import random
 import time
 from collections import Counter
 
-from .. import command
+from .. import command, pins
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..command import expect
@@ -93,8 +93,8 @@ def compare(consumers, wanted):
 
 
 def main():
-    """scripts/check-feed."""
-    parser = command.parser("check-feed", """\
+    """scripts/check feed."""
+    parser = command.parser("check feed", """\
 Keeps four SQLite files equal to a cluster from its change feed alone: through NATS JetStream, a webhook, files and a
 subscription. Nodes, the NATS server and the consumers are killed meanwhile. Before that, holds one node against the
 contracts of other systems: TLS, signatures, size limits, EventSource, OTLP and the alert rules.
@@ -105,7 +105,7 @@ Exit code 0: all are equal, value by value, and no transaction was missing, torn
     options = parser.parse_args()
     os.environ.update(SECRETS)
     with command.folder(options.dir, "feed") as home, contextlib.ExitStack() as stack:
-        tools = installed("nats-py~=2.9", "standardwebhooks~=1.0", "opentelemetry-proto~=1.30")
+        tools = installed(*pins.FEED_CLIENTS)
         contracts.check(f"{home}/contracts", tools)
         if options.contracts:
             return

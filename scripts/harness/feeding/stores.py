@@ -1,4 +1,4 @@
-"""The command scripts/check-stores."""
+"""The command scripts/check stores."""
 import contextlib
 import datetime
 import getpass
@@ -9,7 +9,7 @@ import shutil
 import time
 import urllib.request
 
-from .. import command
+from .. import command, pins
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..command import expect
@@ -18,7 +18,6 @@ from ..tools import Service, installed, output
 from . import shop
 from .progress import await_sink, feed_of, position_of
 
-PACKAGES = ("moto[server]~=5.1", "wsgidav~=4.3", "cheroot>=10")
 STORE = "_snapshots"
 PASSWORD = "a password"
 SSH_TYPES = ("ed25519", "rsa")
@@ -30,7 +29,7 @@ def moto(home):
     (port,) = free_ports(1)
     os.environ.update(AWS_ACCESS_KEY_ID="checker", AWS_SECRET_ACCESS_KEY="secret")
     os.environ.pop("AWS_CA_BUNDLE", None)  # there is no TLS here, and older versions of rclone fail with it
-    with Service(home, "s3", [os.path.join(installed(*PACKAGES), "moto_server"), "-p", str(port)], port):
+    with Service(home, "s3", [os.path.join(installed(*pins.STORE_SERVERS), "moto_server"), "-p", str(port)], port):
         with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/backups.2026", method="PUT")):
             pass
         yield f"s3://backups.2026/shop?endpoint=http://127.0.0.1:{port}"
@@ -62,7 +61,8 @@ def webdav(home):
     pathlib.Path(home, "dav.json").write_text(json.dumps({
         "host": "127.0.0.1", "port": port, "provider_mapping": {"/": home},
         "simple_dc": {"user_mapping": {"*": {"ann": {"password": PASSWORD}}}}}), "utf-8")
-    with Service(home, "webdav", [os.path.join(installed(*PACKAGES), "wsgidav"), "-c", f"{home}/dav.json"], port):
+    server = os.path.join(installed(*pins.STORE_SERVERS), "wsgidav")
+    with Service(home, "webdav", [server, "-c", f"{home}/dav.json"], port):
         yield f"webdav://ann@127.0.0.1:{port}/store"
 
 
@@ -168,8 +168,8 @@ def round_trip(home, url):
 
 
 def main():
-    """scripts/check-stores."""
-    options = command.parser("check-stores", """\
+    """scripts/check stores."""
+    options = command.parser("check stores", """\
 Destroys a cluster and restores it from a server of S3, to its last change and to earlier ones; then uses all commands
 with SFTP and WebDAV. Needs rclone, sshd, age, zstd and sqlite3.
 Exit code 0: all is equal, value by value.""").parse_args()

@@ -1,4 +1,4 @@
-"""scripts/check-keys: three nodes with default options insert into tables whose keys SQLite chooses.
+"""scripts/check keys: three nodes with default options insert into tables whose keys SQLite chooses.
 
 main          options and the table of results
 trial         one cluster, and the comparison of its files with what was acknowledged

@@ -7,6 +7,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, ContextManager, Iterator
 
+from .. import pins
 from ..compatibility import scenario
 from ..compatibility.client import Refused
 from ..compatibility.driver import PASSWORD, START_LIMIT, Server, Site
@@ -21,9 +22,8 @@ from . import shop
 from .trial import Outcome, Trial
 
 WRITES = 40  # on each node
-DATASETTE = ("datasette==1.0a19", "sqlite-utils==3.38")
 SEQUELIZE = Package("npm_config_build_from_source=true npm_config_sqlite=/usr npm install --no-audit --no-fund"
-                    " --no-update-notifier --prefix {packages}/sequelize sequelize@6.37.7 sqlite3@5.1.7",
+                    " --no-update-notifier --prefix {packages}/sequelize " + pins.SEQUELIZE,
                     "{packages}/sequelize/node_modules/sqlite3/build/Release/node_sqlite3.node")
 
 
@@ -122,11 +122,11 @@ class Datasette(Application):
         self.token = ""
 
     def install(self, packages: Path) -> None:
-        self.token = output(f"{installed(*DATASETTE)}/datasette", "create-token", "root",
+        self.token = output(f"{installed(*pins.DATASETTE)}/datasette", "create-token", "root",
                             f"--secret={PASSWORD}").split()[-1]
 
     def running(self, site: Site) -> ContextManager[None]:
-        return _serving(site, "datasette", [f"{installed(*DATASETTE)}/datasette", "serve", str(site.database),
+        return _serving(site, "datasette", [f"{installed(*pins.DATASETTE)}/datasette", "serve", str(site.database),
                                             "--host=127.0.0.1", f"--port={site.ports[0]}", f"--secret={PASSWORD}"])
 
     def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:

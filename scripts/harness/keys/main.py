@@ -1,4 +1,4 @@
-"""The command scripts/check-keys."""
+"""The command scripts/check keys."""
 import argparse
 import http.client
 import sqlite3
@@ -21,8 +21,8 @@ SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
 
 
 def options() -> argparse.ArgumentParser:
-    """Those of scripts/check-keys."""
-    parser: argparse.ArgumentParser = command.parser("check-keys", f"""\
+    """Those of scripts/check keys."""
+    parser: argparse.ArgumentParser = command.parser("check keys", f"""\
 Inserts on all three nodes of a new cluster with default options, into tables whose keys SQLite chooses.
 
 Every acknowledged row must keep its key and its owner:
@@ -56,7 +56,7 @@ def check(name: str, trial: Trial) -> bool:
 
 
 def main() -> None:
-    """scripts/check-keys."""
+    """scripts/check keys."""
     parser = options()
     chosen = parser.parse_intermixed_args()
     names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)

@@ -1,4 +1,4 @@
-"""The command line of scripts/check-manual."""
+"""The command line of scripts/check manual."""
 import argparse
 import shutil
 import signal
@@ -16,7 +16,8 @@ PAGES = ("README.md", "docs/getting-started.md", "docs/concepts/*.md", "docs/gui
 
 def main() -> None:
     """Exits with 1 if a command fails or prints something other than its page shows."""
-    parser = argparse.ArgumentParser(description="Runs every `sh` block of the manual, one shell for each page.")
+    parser = argparse.ArgumentParser(prog="check manual",
+                                     description="Runs every `sh` block of the manual, one shell for each page.")
     parser.add_argument("pages", nargs="*", type=Path, help="default: " + ", ".join(PAGES))
     parser.add_argument("--first-port", type=int, help="use thirty ports from this multiple of ten, not the manual's")
     parser.add_argument("--show", action="store_true", help="print the output of each block")

@@ -1,4 +1,4 @@
-"""scripts/check-merging: three applications write the same rows through partitions and kills.
+"""scripts/check merging: three applications write the same rows through partitions and kills.
 
 main       options and the table of results
 trial      one cluster in its own network, and its faults

@@ -1,4 +1,4 @@
-"""The command scripts/check-merging."""
+"""The command scripts/check merging."""
 import argparse
 import sqlite3
 import sys
@@ -31,8 +31,8 @@ def check(name: str, trial: Trial) -> bool:
 
 
 def options() -> argparse.ArgumentParser:
-    """Those of scripts/check-merging."""
-    parser: argparse.ArgumentParser = command.parser("check-merging", f"""\
+    """Those of scripts/check merging."""
+    parser: argparse.ArgumentParser = command.parser("check merging", f"""\
 Writes the same rows on all three nodes of a new cluster, while one node after another is partitioned.
 
   counter    each node adds 1 to one counter {counters.WRITES:,} times
@@ -51,7 +51,7 @@ Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
 
 
 def main() -> None:
-    """scripts/check-merging."""
+    """scripts/check merging."""
     parser = options()
     chosen = parser.parse_intermixed_args()
     names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)

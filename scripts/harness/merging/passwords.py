@@ -3,6 +3,7 @@ import os
 import time
 from pathlib import Path
 
+from .. import pins
 from ..network import CabledNode
 from ..tools import installed, output
 from .trial import Outcome, Trial, values
@@ -13,7 +14,7 @@ START = 8  # seconds for Django to load
 
 def python() -> str:
     """One that has Django."""
-    return os.path.join(installed("Django==5.2.7"), "python")
+    return os.path.join(installed(*pins.DJANGO), "python")
 
 
 def _run(node: CabledNode, *words: str) -> int:

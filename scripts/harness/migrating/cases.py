@@ -1,4 +1,4 @@
-"""check-migrations --cases: plays SQL scripts on three nodes and on a plain file.
+"""scripts/check migrations --cases: plays SQL scripts on three nodes and on a plain file.
 
     -- case: NAME           begins a case
     -- seed                 the content of every file before the cluster starts

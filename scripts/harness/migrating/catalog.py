@@ -1,6 +1,8 @@
 """The projects whose migration histories are checked. The scripts that run them are in the folder histories."""
 from dataclasses import dataclass, field
 
+from .. import pins
+
 ONCE, STEPWISE = "once", "stepwise"
 
 
@@ -15,10 +17,6 @@ class Project:
     values: dict[str, str] = field(default_factory=dict)  # see seeding.seed
 
 
-DJANGO = ("wagtail==7.0.3", "Django==5.2.7")
-ALEMBIC = ("alembic==1.16.5", "SQLAlchemy==2.0.43")
-# A revision of Airflow 2.9.2 copies dag_run by column position, which fails on a plain file with rows this old.
-AIRFLOW = ("apache-airflow==2.9.1", "apache-airflow-providers-fab==1.0.4", "alembic==1.13.1", "SQLAlchemy==1.4.52")
 EMPTY_PICKLE = "x'80047d942e'"
 # Airflow always sets these nullable columns, and later revisions rely on that.
 AIRFLOW_VALUES = {
@@ -29,17 +27,16 @@ AIRFLOW_VALUES = {
 }
 
 PROJECTS = [
-    Project("django-unique", {"run_django_unique.py": DJANGO},
+    Project("django-unique", {"run_django_unique.py": pins.WAGTAIL},
             "SELECT count(DISTINCT token) = 200 FROM members_member", rows=200),
-    Project("wagtail", {"run_wagtail.py": DJANGO},
+    Project("wagtail", {"run_wagtail.py": pins.WAGTAIL},
             "SELECT count(*) = 1 FROM wagtailcore_site JOIN wagtailcore_page page ON page.id = root_page_id"
             " JOIN home_homepage ON page_ptr_id = page.id", paces=(ONCE,), rows=0),
-    Project("mlflow", {"run_mlflow.py": ("mlflow-skinny==3.4.0", *ALEMBIC)},
+    Project("mlflow", {"run_mlflow.py": pins.MLFLOW_SKINNY},
             "SELECT count(*) = 20 FROM latest_metrics JOIN runs USING(run_uuid)"),
-    Project("jupyterhub", {"run_old_jupyterhub.py": ("jupyterhub==0.9.6", "alembic==1.4.3", "SQLAlchemy==1.3.24"),
-                           "run_jupyterhub.py": ("jupyterhub==5.3.0", *ALEMBIC)},
+    Project("jupyterhub", {"run_old_jupyterhub.py": pins.OLD_JUPYTERHUB, "run_jupyterhub.py": pins.JUPYTERHUB},
             "SELECT count(*) = 20 FROM spawners JOIN users ON users.id = user_id"),
-    Project("airflow", {"run_airflow.py": AIRFLOW},
+    Project("airflow", {"run_airflow.py": pins.AIRFLOW},
             "SELECT count(*) = 20 FROM task_instance JOIN dag_run USING(dag_id, run_id)", paces=(ONCE,),
             values=AIRFLOW_VALUES),
 ]

@@ -1,4 +1,4 @@
-"""check-migrations --history: runs the migrations of real projects on node 1 of three, and on plain files."""
+"""scripts/check migrations --history: runs the migrations of real projects on node 1 of three, and on plain files."""
 import contextlib
 import datetime
 import hashlib

@@ -1,4 +1,4 @@
-"""The command scripts/check-migrations: chooses tools and ways, and prints what came of them."""
+"""The command scripts/check migrations: chooses tools and ways, and prints what came of them."""
 import argparse
 import itertools
 import os
@@ -24,8 +24,8 @@ WAYS = {
 
 
 def options():
-    """Those of scripts/check-migrations."""
-    made = command.parser("check-migrations", f"""\
+    """Those of scripts/check migrations."""
+    made = command.parser("check migrations", f"""\
 Runs migrations on clusters of three nodes and on plain SQLite files, and compares the results.
 
 By default it installs these migration tools and runs them while the nodes' applications write:
@@ -58,7 +58,7 @@ def trials(pairs, packages, home):
     # A sole writer needs an empty conflict log, so its trials come first.
     left = sorted(pairs, key=lambda pair: not WAYS[pair[1]].sole_writer)
     while left:
-        nodes = new_nodes(os.path.join(home, f"cluster-{len(left)}"), 3, "--replicate-schema=on", "--shards=2")
+        nodes = new_nodes(os.path.join(home, f"cluster-{len(left)}"), 3)
         for node in nodes:
             node.create("")
         with Cluster(nodes) as cluster:
@@ -107,7 +107,7 @@ def read_cases(made: argparse.ArgumentParser, path: str) -> list[cases.Case]:
 
 
 def main():
-    """scripts/check-migrations."""
+    """scripts/check migrations."""
     made = options()
     chosen = made.parse_intermixed_args()
     if chosen.pace and not chosen.history or chosen.way and (chosen.history or chosen.cases):

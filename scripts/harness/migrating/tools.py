@@ -6,6 +6,8 @@ import subprocess
 import sys
 from dataclasses import dataclass
 
+from .. import pins
+
 PROJECTS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "projects")
 
 
@@ -56,18 +58,15 @@ class Package:
 
 
 PIP = Package("{python} -m venv {packages}/python"
-              " && {packages}/python/bin/pip install -q 'Django~=5.2.0' 'alembic~=1.13'",
+              " && {packages}/python/bin/pip install -q " + " ".join(pins.DJANGO + pins.ALEMBIC),
               "{packages}/python/bin/alembic")
-NPM = Package("npm install --no-audit --no-fund --prefix {packages}/npm knex@3 typeorm drizzle-orm better-sqlite3@12",
+NPM = Package("npm install --no-audit --no-fund --prefix {packages}/npm " + pins.NODE_MIGRATION_TOOLS,
               "{packages}/npm/node_modules/.bin/knex")
 SQLITE = Package("apt-get install -y sqlite3", "sqlite3")
 RUBY = Package("apt-get install -y ruby-activerecord ruby-sqlite3", "ruby")
 GO = Package("GOBIN={packages}/go go install -tags='no_clickhouse no_libsql no_mssql no_mysql no_postgres no_vertica"
-             " no_ydb' github.com/pressly/goose/v3/cmd/goose@latest", "{packages}/go/goose")
-
-# The newest version that needs no newer Go than the other tools.
-POCKETBASE = Package("GOBIN={packages}/pocketbase go install github.com/pocketbase/pocketbase/examples/base@v0.36.8",
-                     "{packages}/pocketbase/base")
+             " no_ydb' " + pins.GOOSE, "{packages}/go/goose")
+POCKETBASE = Package("GOBIN={packages}/pocketbase go install " + pins.POCKETBASE, "{packages}/pocketbase/base")
 
 DJANGO = "{packages}/python/bin/django-admin migrate --pythonpath=. --settings=settings notes"
 TYPEORM = "{packages}/npm/node_modules/.bin/typeorm migration:run -d"

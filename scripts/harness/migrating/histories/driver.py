@@ -1,7 +1,7 @@
 """Shared by the scripts in this folder, each of which runs a project's own migrations in its virtual environment.
 
-The environment names the file (DATABASE) and the pace (STEPWISE). A script reports to check-migrations on its standard
-output, and waits on its standard input while check-migrations lets the cluster settle and seeds the tables.
+The environment names the file (DATABASE) and the pace (STEPWISE). A script reports to the check on its standard
+output, and waits on its standard input while the check lets the cluster settle and seeds the tables.
 """
 import os
 import sys
@@ -18,7 +18,7 @@ def applied(count: int) -> None:
 
 
 def pause() -> None:
-    """Returns when check-migrations has seeded the empty tables."""
+    """Returns when the check has seeded the empty tables."""
     print("\n@pause", flush=True)
     sys.stdin.readline()
 

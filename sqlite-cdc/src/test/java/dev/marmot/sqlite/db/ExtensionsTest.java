@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real extensions are tried by scripts/check-extensions. */
+/** Real extensions are tried by scripts/check extensions. */
 class ExtensionsTest {
   @TempDir Path directory;
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The long run of scripts/properties; surefire does not take it by itself. */
+/** The long run of scripts/check properties; surefire does not take it by itself. */
 final class LongProperties {
   private static final int MOST_FAILURES = 10;
 

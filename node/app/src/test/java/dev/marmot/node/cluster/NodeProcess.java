@@ -125,7 +125,7 @@ final class NodeProcess {
   }
 
   /** A script of this project with this Java, to be given arguments. */
-  static List<String> script(String name) {
+  private static List<String> script(String name) {
     Path script = Path.of("..", "scripts", name).toAbsolutePath().normalize();
     return new ArrayList<>(
         List.of("env", "JAVA_HOME=" + System.getProperty("java.home"), script.toString()));

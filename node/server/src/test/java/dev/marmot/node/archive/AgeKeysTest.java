@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Key files as people have them. The program age opens the results in scripts/check-stores. */
+/** Key files as people have them. The program age opens the results in scripts/check stores. */
 final class AgeKeysTest {
   private static final String SSH =
       "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAINA/bvlxeVXOTd+d0SXLI8OEth/GBTOKAxUbRqwz5PRk";

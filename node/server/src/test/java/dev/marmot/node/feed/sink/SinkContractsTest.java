@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What NATS and webhook receivers expect. The real ones are in scripts/check-feed. */
+/** What NATS and webhook receivers expect. The real ones are in scripts/check feed. */
 final class SinkContractsTest {
   private static final String ID = "msg_p5jXN8AQM9LWM0D4loKWxJek";
   private static final String TIME = "1614265330";

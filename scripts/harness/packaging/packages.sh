@@ -2,8 +2,8 @@
 # Builds the library and the packages from a clone, and uses them as a newcomer does: the demo as an ordinary user,
 # three nodes by configuration file, started with the command of the systemd unit, an upgrade, a removal. Needs root.
 set -euo pipefail
-cd "$(dirname "$0")/.."
-fail() { echo "check-packages: $1" >&2; exit 1; }
+cd "$(dirname "$0")/../../.."
+fail() { echo "packages: $1" >&2; exit 1; }
 
 work=$(mktemp -d)
 chmod 755 "$work"
@@ -15,10 +15,10 @@ snapshot=(git --git-dir="$work/origin.git" --work-tree=. -c user.name=check -c u
 "${snapshot[@]}" add -A
 "${snapshot[@]}" commit -q -m snapshot
 git clone -q "file://$work/origin.git" "$work/clone"
-"$work/clone/scripts/check-embedding" -Pdist
+"$work/clone/scripts/harness/packaging/embedding.sh" -Pdist
 
 # The same sources give the same jar, also in another directory.
-mvn -B -q package -DskipTests -Derror.prone=-g
+mvn -B -q package -DskipTests
 cmp node/target/marmot.jar "$work/clone/node/target/marmot.jar" || fail "the jar is not reproducible"
 mv "$work"/clone/node/target/marmot{-*.tar.gz,_*.deb} "$work"
 rm -rf "$work/clone"

@@ -3,8 +3,8 @@
 # that has its own sqlite-jdbc, Logback and Guava. Arguments go to the build of Marmot.
 set -euo pipefail
 shopt -s nullglob
-cd "$(dirname "$0")/.."
-fail() { echo "check-embedding: $1" >&2; exit 1; }
+cd "$(dirname "$0")/../../.."
+fail() { echo "embedding: $1" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -16,7 +16,7 @@ for group in ~/.m2/repository/* ~/.m2/repository/dev/*; do
 done
 maven=(mvn -B -q "-Dmaven.repo.local=$work/repository")
 "${maven[@]}" install dependency:build-classpath -Dmdep.outputFile=target/runtime-path -DincludeScope=runtime \
-  -Dmaven.test.skip=true -DskipITs -Derror.prone=-g -Dspotless.check.skip=true -Dcheckstyle.skip=true "$@"
+  -Dmaven.test.skip=true -DskipITs "$@"
 
 installed=("$work"/repository/dev/marmot/marmot-node/*/)
 version=$(basename "${installed[0]}")

@@ -1,0 +1,107 @@
+"""Runs checks and reports their times. A check that exceeds its budget passes: machines differ in speed."""
+import contextlib
+import os
+import signal
+import subprocess
+import time
+from dataclasses import dataclass
+from typing import Sequence
+
+from .packages import Package, install
+
+LINT, CI, EXTENDED, CAMPAIGNS = TIERS = ("lint", "ci", "extended", "campaigns")
+# A check counts as hung after this multiple of its budget, plus the allowance.
+HUNG_FACTOR = 4
+DOWNLOAD_ALLOWANCE_SECONDS = 300
+CLEANUP_SECONDS = 30
+
+
+@dataclass(frozen=True)
+class Run:
+    """How a tier runs a check. The budget is in seconds on two idle cores, without the row's packages."""
+
+    tier: str
+    budget: int
+    arguments: str = ""
+
+
+@dataclass(frozen=True)
+class Check:
+    """A row of the table. The shell runs the command in the repository's root, with the arguments appended."""
+
+    name: str
+    about: str
+    command: str
+    packages: Sequence[Package]
+    runs: Sequence[Run] = ()
+
+    def command_line(self, arguments: str) -> list[str]:
+        return ["bash", "-o", "pipefail", "-c", f"{self.command} {arguments}"]
+
+
+@dataclass(frozen=True)
+class Result:
+    """The outcome of one run. `failure` is None if it passed."""
+
+    name: str
+    run: Run
+    install_seconds: float
+    seconds: float
+    failure: str | None
+
+    def __str__(self) -> str:
+        verdict = "passed, OVER BUDGET" if self.seconds > self.run.budget else "passed"
+        if self.failure:
+            verdict = f"FAILED ({self.failure})"
+        return (f"{self.name:<14}{clock(self.seconds):>6} of {clock(self.run.budget):>5}  {verdict}"
+                f"  {self.run.arguments}").rstrip()
+
+
+def clock(seconds: float) -> str:
+    """Minutes and seconds."""
+    return f"{round(seconds) // 60}:{round(seconds) % 60:02}"
+
+
+def run_all(runs: Sequence[tuple[Check, Run]]) -> bool:
+    """Prints a summary, and returns whether all passed. Only a failed linter keeps later tiers from running."""
+    results: list[Result] = []
+    for check, run in runs:
+        if run.tier != LINT and any(result.failure for result in results if result.run.tier == LINT):
+            break
+        print(f"\n=== scripts/check {check.name} {run.arguments}".rstrip(), flush=True)
+        results.append(_run(check, run))
+        print(f"=== {results[-1]}", flush=True)
+    failed = sum(result.failure is not None for result in results)
+    print("\n=== summary", *results, sep="\n")
+    print(f"{clock(sum(result.seconds for result in results))}"
+          f" of {clock(sum(result.run.budget for result in results))} in all,"
+          f" and {clock(sum(result.install_seconds for result in results))} to install packages")
+    print(f"checks: {len(results) - failed} passed, {failed} failed, {len(runs) - len(results)} skipped")
+    return not failed
+
+
+def _run(check: Check, run: Run) -> Result:
+    begun = time.monotonic()
+    try:
+        environment = install(check.packages)
+    except (RuntimeError, OSError) as e:
+        print(e, flush=True)
+        return Result(check.name, run, time.monotonic() - begun, 0, "cannot install its packages")
+    ready = time.monotonic()
+    failure = _execute(check.command_line(run.arguments), environment,
+                       HUNG_FACTOR * run.budget + DOWNLOAD_ALLOWANCE_SECONDS)
+    return Result(check.name, run, ready - begun, time.monotonic() - ready, failure)
+
+
+def _execute(command: list[str], environment: dict[str, str], limit: int) -> str | None:
+    """Returns why the command failed. Its process group does not outlive it, so the next check finds free ports."""
+    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, start_new_session=True) as process:
+        try:
+            return f"exit code {process.returncode}" if process.wait(limit) else None
+        except subprocess.TimeoutExpired:
+            return f"hung, stopped after {clock(limit)}"
+        finally:
+            for stop in (signal.SIGTERM, signal.SIGKILL):
+                with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):
+                    os.killpg(process.pid, stop)
+                    process.wait(CLEANUP_SECONDS)
