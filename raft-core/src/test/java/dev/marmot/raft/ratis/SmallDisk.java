@@ -1,12 +1,16 @@
 package dev.marmot.raft.ratis;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A file system of its own for a directory, which can be filled. Confined to the test thread. */
 final class SmallDisk implements AutoCloseable {
@@ -54,6 +58,11 @@ final class SmallDisk implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    assertThat(run("umount", directory)).isZero();
+    List<String> open = new ArrayList<>();
+    for (File descriptor : requireNonNull(new File("/proc/self/fd").listFiles())) {
+      open.add(descriptor.getCanonicalPath());
+    }
+    open.removeIf(file -> !Path.of(file).startsWith(directory));
+    assertThat(run("umount", directory)).as("umount, with these files open: %s", open).isZero();
   }
 }
