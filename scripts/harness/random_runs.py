@@ -38,14 +38,19 @@ def _run(task, module, tests, chosen):
 def simulate():
     """scripts/simulate."""
     made = _parser("simulate", """\
-Runs the replication protocol in random schedules, and prints how often each kind of event happened,
-and for each violation its seed and a shrunk schedule.
+Runs real SQLite stores with default options on a simulated Raft. Each seed draws its own mix of
+workloads and faults, and a plain SQLite file is the oracle. Prints how often each event happened,
+the expected failures, and each seed that failed otherwise.
 
-With --seed it runs one schedule again. Exit code 0: no violation, and every kind of event happened.""")
+With --seed it replays one schedule and prints its course. Exit code 0: no unexpected failure.
+The options from --protocol on run a narrower simulation instead.""")
     made.add_argument("--count", type=int, metavar="SCHEDULES", help="how many schedules")
-    made.add_argument("--length", type=int, metavar="STEPS", help="of each schedule (600)")
-    made.add_argument("--steps", metavar="1,2,3", help="with --seed: only these steps of the schedule")
-    made.add_argument("--trace", metavar="true", help="with --seed: tells what happens")
+    made.add_argument("--without", metavar="RULE", help="the nodes leave out this rule, so the run should fail")
+    made.add_argument("--protocol", action="store_const", const="true",
+                      help="ordering and membership on stores in memory; shrinks a schedule that fails")
+    made.add_argument("--length", type=int, metavar="STEPS", help="with --protocol: of each schedule (600)")
+    made.add_argument("--steps", metavar="1,2,3", help="with --protocol --seed: only these steps of the schedule")
+    made.add_argument("--trace", metavar="true", help="with --protocol or --merging: prints each step")
     made.add_argument("--migrations", action="store_const", const="true",
                       help="applications that change their schema, on SQLite files")
     made.add_argument("--single-writer", action="store_const", const="true",
@@ -57,7 +62,11 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
     made.add_argument("--merging", action="store_const", const="true",
                       help="three applications write the same rows; one server is the oracle")
     chosen = made.parse_args()
-    tests = ("LongMigrations", "MigrationsTest") if chosen.migrations else ("LongSimulation", "SimulationTest")
+    tests = ("LongSimulator", "LongSimulator")
+    if chosen.protocol or chosen.length or chosen.steps:
+        tests = ("LongSimulation", "SimulationTest")
+    if chosen.migrations:
+        tests = ("LongMigrations", "MigrationsTest")
     if chosen.single_writer:
         tests = ("LongMigrations", "SingleWriterTest")
     if chosen.primary:
@@ -66,6 +75,8 @@ With --seed it runs one schedule again. Exit code 0: no violation, and every kin
         tests = ("LongMigrations", "MergeTrialTest")
     if chosen.keys:
         tests = ("LongMigrations", "ConcurrentInsertsTest")
+    if chosen.without and "LongSimulator" not in tests:
+        made.error("cannot use --without in a narrower simulation: its own tests leave out its rules")
     _run("simulate", "node/engine", tests, chosen)
 
 

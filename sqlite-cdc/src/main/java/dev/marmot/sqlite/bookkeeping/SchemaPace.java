@@ -12,8 +12,20 @@ import java.util.Set;
  * @param leftOut none, except in the simulation
  */
 public record SchemaPace(
-    Duration gap, Duration longestLock, long manyRows, Set<SchemaRule> leftOut) {
+    Duration gap,
+    Duration longestLock,
+    long manyRows,
+    Set<SchemaRule> leftOut,
+    SchemaScheduler scheduler) {
+  /** The longest pause that a node expects between two statements of a migration. */
+  public static final Duration GAP = Duration.ofMillis(500);
+
   public static final Duration LONGEST_LOCK = Duration.ofSeconds(1);
+
+  /** In real time. */
+  public SchemaPace(Duration gap, Duration longestLock, long manyRows, Set<SchemaRule> leftOut) {
+    this(gap, longestLock, manyRows, leftOut, SchemaScheduler.SYSTEM);
+  }
 
   /** With all rules. */
   public SchemaPace(Duration gap, Duration longestLock) {
@@ -23,5 +35,10 @@ public record SchemaPace(
   /** With the usual steps. */
   public SchemaPace(Duration gap) {
     this(gap, LONGEST_LOCK);
+  }
+
+  /** For the simulation. */
+  public SchemaPace with(SchemaScheduler other) {
+    return new SchemaPace(gap, longestLock, manyRows, leftOut, other);
   }
 }

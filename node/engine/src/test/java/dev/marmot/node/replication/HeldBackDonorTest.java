@@ -17,10 +17,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that holds a large row back does not know what the order log put under its key. */
+@Tag("slow")
 class HeldBackDonorTest {
   private static final Duration SOON = Duration.ofSeconds(20);
 

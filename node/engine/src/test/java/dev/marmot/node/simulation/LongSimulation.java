@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The long run of scripts/simulate; not part of the ordinary build. */
+/** The long run of scripts/simulate --protocol; not part of the ordinary build. */
 final class LongSimulation {
   @Test
   void schedules_forSomeTime_noViolationAndEverythingCovered() {

@@ -54,12 +54,12 @@ final class RaftGroup {
   /** Who is going to, while somebody asks for that; else 0. */
   private long wanted;
 
-  private final World world;
+  private final RaftHosts hosts;
   private final Observer observer;
 
-  RaftGroup(int log, int nodes, World world, Observer observer) {
+  RaftGroup(int log, int nodes, RaftHosts hosts, Observer observer) {
     this.log = log;
-    this.world = world;
+    this.hosts = hosts;
     this.observer = observer;
     this.founders = Voters.founders(nodes);
     this.members = new Since(-1, founders);
@@ -96,7 +96,7 @@ final class RaftGroup {
   boolean isChanging() {
     return members.voters().isJoint()
         || copies.stream()
-            .filter(copy -> !world.nodes().get(copy.node() - 1).dead)
+            .filter(copy -> !hosts.isDead(copy.node()))
             .anyMatch(copy -> copy.voters().index() > members.index());
   }
 
@@ -120,18 +120,27 @@ final class RaftGroup {
     return (wanted == 0 || Voters.isMajority(names, wanted))
         && members.voters().decide(names)
         && copies.stream()
-            .filter(copy -> !world.nodes().get(copy.node() - 1).dead)
+            .filter(copy -> !hosts.isDead(copy.node()))
             .map(RaftCopy::voters)
             .allMatch(next -> next.index() <= members.index() || next.voters().decide(decisive));
   }
 
   boolean sabotaged(Sabotage how) {
-    return world.setup().sabotage().contains(how);
+    return hosts.has(how);
   }
 
   /** Index of the last entry that is committed anywhere. */
   long end() {
     return committed.size() - 1L;
+  }
+
+  /** Index of the last committed entry that is not Raft's own. */
+  long lastProposed() {
+    long at = end();
+    while (at >= 0 && entry(at).bytes() == null) {
+      at--;
+    }
+    return at;
   }
 
   /** A committed entry. */
@@ -249,7 +258,7 @@ final class RaftGroup {
   /** The member that leads, as somebody sees it who reaches all. */
   Optional<RaftCopy> leader() {
     return copies.stream()
-        .filter(copy -> copy.isLeader() && world.reaches(copy.node(), log))
+        .filter(copy -> copy.isLeader() && hosts.reaches(copy.node(), log))
         .max(Comparator.comparingLong(RaftCopy::term));
   }
 
@@ -309,7 +318,7 @@ final class RaftGroup {
   }
 
   private boolean connected(int one, int other) {
-    return world.reaches(one, log) && world.reaches(other, log);
+    return hosts.reaches(one, log) && hosts.reaches(other, log);
   }
 
   private boolean canArrive(Envelope envelope) {
@@ -336,7 +345,7 @@ final class RaftGroup {
       return;
     }
     deliver(firstLike(drawn));
-    boolean slow = world.setup().ground().contains(Setup.Ground.SLOW_DISKS);
+    boolean slow = hosts.has(Setup.Ground.SLOW_DISKS);
     if (slow ? random.nextInt(8) == 0 : random.nextInt(4) != 0) {
       copy(drawn.to).sync();
     }
@@ -366,7 +375,7 @@ final class RaftGroup {
     if (!copy.isUp()) {
       return;
     }
-    if (!world.setup().ground().contains(Setup.Ground.SLOW_DISKS) || random.nextInt(4) == 0) {
+    if (!hosts.has(Setup.Ground.SLOW_DISKS) || random.nextInt(4) == 0) {
       copy.sync();
     }
     if (copy.isLeader()) {
@@ -404,7 +413,7 @@ final class RaftGroup {
   /** A node has lost its copy; where members change, another one has to be made a member. */
   void lost(int node) {
     RaftCopy former = copy(node);
-    if (world.setup().membersChange()) {
+    if (hosts.has(Setup.Ground.MEMBERS_CHANGE)) {
       if (!former.isBlank()) { // else it begins again as it began
         int name = Voters.successor(former.name());
         copies.set(node - 1, new RaftCopy(node, name, Voters.NOBODY, this));
@@ -421,7 +430,7 @@ final class RaftGroup {
   /** Everything that can arrive does, until there is nothing to say. */
   void settle(IntPredicate mayLead) {
     // Who has the newest entries may be no member for all of the others yet.
-    int candidates = world.setup().membersChange() ? copies.size() : 1;
+    int candidates = hosts.has(Setup.Ground.MEMBERS_CHANGE) ? copies.size() : 1;
     for (int round = 0; round < 3 * candidates && leader().isEmpty(); round++) {
       copies.stream()
           .filter(copy -> isCandidate(copy, mayLead))

@@ -32,8 +32,8 @@ final class RaftGroups {
    * @param stored sees each entry of a data shard when it is committed
    */
   RaftGroups(
-      World world, ObjLongConsumer<@Nullable ByteString> ordered, Consumer<ByteString> stored) {
-    this.coverage = world.coverage();
+      RaftHosts hosts, ObjLongConsumer<@Nullable ByteString> ordered, Consumer<ByteString> stored) {
+    this.coverage = hosts.coverage();
     RaftGroup.Observer observer =
         new RaftGroup.Observer() {
           @Override
@@ -60,8 +60,8 @@ final class RaftGroups {
             coverage.count(event);
           }
         };
-    for (int log = 0; log <= world.setup().shards(); log++) {
-      groups.add(new RaftGroup(log, world.setup().nodes(), world, observer));
+    for (int log = 0; log <= hosts.shards(); log++) {
+      groups.add(new RaftGroup(log, hosts.founders(), hosts, observer));
     }
   }
 

@@ -19,7 +19,7 @@ final class Report {
         seed %d fails: %s
         %d of %d steps are enough, with %s:
         %s
-        again: scripts/simulate --seed %d --length %d --steps %s
+        again: scripts/simulate --protocol --seed %d --length %d --steps %s
         """
         .formatted(
             failing.seed(),

@@ -1,10 +1,13 @@
 package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -27,6 +30,11 @@ final class SimulatedLogs implements OrderedLogs {
   private final LongSupplier durablePosition;
   private int shards;
   private boolean alive = true;
+
+  /** Floors of leaders that copies of this process met, with the permission to skip to them. */
+  private final Map<Integer, Meeting> meetings = new HashMap<>();
+
+  private record Meeting(RaftMessage.Purged hole, CompletableFuture<Floor> allowed) {}
 
   /** The disk that holds the copies of a node. */
   record Disk(Floor[] floors, LongSupplier durablePosition) {}
@@ -148,20 +156,41 @@ final class SimulatedLogs implements OrderedLogs {
     hazard.pass();
   }
 
-  /** The copy of a log goes on at the node's floor; what was handed over meanwhile stays so. */
-  void skip(int log) {
-    Floor floor = floors[log];
-    committed[log] = Math.max(committed[log], floor.index() - 1);
-    listener.skipped(new LogId(log), floor);
+  /** Hands over what the copy of a log has committed, up to an index. */
+  void follow(int log, long upTo) {
+    RaftCopy copy = groups.log(log).copy(node);
+    deliver(log, Math.min(upTo, copy.commit()));
+    if (copy.met().isPresent()) {
+      meet(copy, log, copy.met().get());
+    } else {
+      meetings.remove(log); // another leader still had what was missing
+    }
   }
 
-  /** Tells the process that a copy ends before the leader's begins. */
-  CompletionStage<Floor> behind(int log, Floor floor) {
-    return listener.behind(new LogId(log), floor);
+  /** The leader has purged what comes next: the copy skips it once the process allows that. */
+  private void meet(RaftCopy copy, int log, RaftMessage.Purged hole) {
+    RaftGroup group = groups.log(log);
+    Floor floor = hole.floor();
+    Meeting met = meetings.get(log);
+    boolean stale = met != null && met.hole().floor().position() != floor.position();
+    if (met == null || (stale && !met.allowed().isDone())) {
+      group.happened(Event.FLOORS_MET);
+      meetings.put(
+          log, new Meeting(hole, listener.behind(new LogId(log), floor).toCompletableFuture()));
+    } else if (met.allowed().isDone()) {
+      meetings.remove(log);
+      Floor from = met.allowed().join();
+      Trace.print("  n%d skips in log %d to %s", node, log, from);
+      group.happened(Event.SKIPS);
+      group.happened(Event.SKIPS_BEFORE_STATE, from.ahead());
+      floors[log] = from;
+      copy.skip(from, met.hole());
+      committed[log] = Math.max(committed[log], from.index() - 1);
+      listener.skipped(new LogId(log), from);
+    }
   }
 
-  /** The copy of a log advances up to this index. */
-  void deliver(int log, long upTo) {
+  private void deliver(int log, long upTo) {
     for (long index = committed[log] + 1; index <= upTo; index++) {
       RaftMessage.Entry entry = groups.log(log).copy(node).entry(index);
       committed[log] = index;

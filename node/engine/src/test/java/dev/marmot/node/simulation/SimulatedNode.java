@@ -14,7 +14,6 @@ import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.retention.LogMaintenance;
 import dev.marmot.node.replication.retention.Skips;
 import dev.marmot.node.simulation.Coverage.Event;
-import dev.marmot.node.simulation.RaftMessage.Purged;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
@@ -25,12 +24,9 @@ import dev.marmot.sqlite.Snapshot;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -65,11 +61,6 @@ final class SimulatedNode {
 
   /** For each log, where its copy begins on disk. */
   final Floor[] floors;
-
-  /** Floors of leaders that copies of this process met, with the permission to skip to them. */
-  private final Map<Integer, Meeting> meetings = new HashMap<>();
-
-  private record Meeting(Purged hole, CompletionStage<Floor> allowed) {}
 
   /** The log whose copy stalls, or {@link #NOTHING}, or {@link #EVERYTHING} when it is cut off. */
   int unreachable = NOTHING;
@@ -246,7 +237,7 @@ final class SimulatedNode {
       world.captures().processDied(id);
       hazard.disarm();
       ended.twin().ifPresent(TwinStore::close);
-      meetings.clear();
+
       donation = null;
       donorWaits = false;
       life = null;
@@ -291,34 +282,7 @@ final class SimulatedNode {
 
   /** Hands over what the copy of a log has committed, up to an index. */
   void deliver(int log, long upTo) {
-    RaftCopy copy = world.logs().log(log).copy(id);
-    life().logs().deliver(log, Math.min(upTo, copy.commit()));
-    if (copy.met().isPresent()) {
-      meet(copy, log, copy.met().get());
-    } else {
-      meetings.remove(log); // another leader still had what was missing
-    }
-  }
-
-  /** The leader has purged what comes next: the copy skips it once the process allows that. */
-  private void meet(RaftCopy copy, int log, Purged hole) {
-    Floor floor = hole.floor();
-    Meeting met = meetings.get(log);
-    boolean stale = met != null && met.hole().floor().position() != floor.position();
-    if (met == null || (stale && !met.allowed().toCompletableFuture().isDone())) {
-      world.coverage().count(Event.FLOORS_MET);
-      meetings.put(log, new Meeting(hole, life().logs().behind(log, floor)));
-    } else if (met.allowed().toCompletableFuture().isDone()) {
-      meetings.remove(log);
-      Trace.print(
-          "  n%d skips in log %d to %s", id, log, met.allowed().toCompletableFuture().join());
-      world.coverage().count(Event.SKIPS);
-      Floor from = met.allowed().toCompletableFuture().join();
-      world.coverage().count(Event.SKIPS_BEFORE_STATE, from.ahead() ? 1 : 0);
-      floors[log] = from;
-      copy.skip(from, met.hole());
-      life().logs().skip(log);
-    }
+    life().logs().follow(log, upTo);
   }
 
   /** The copies of the logs are lost; they are fetched again. */
@@ -408,7 +372,7 @@ final class SimulatedNode {
   boolean isQuiet() {
     ReplicaState state = disk.current().state();
     Origin.Progress progress = life().origin().progress();
-    return state.position() == lastEntry()
+    return state.position() == world.logs().log(0).lastProposed()
         && progress.ready()
         && progress.inFlight() == 0
         && life().store().pendingChanges() == 0
@@ -418,16 +382,6 @@ final class SimulatedNode {
         && life().chunks().open() == 0
         && life().chunks().openChunks().isEmpty()
         && snapshotNeeded() < 0;
-  }
-
-  /** Index of the last entry of the order log that is not Raft's own: the position to reach. */
-  private long lastEntry() {
-    RaftGroup order = world.logs().log(0);
-    long at = order.end();
-    while (at >= 0 && order.entry(at).bytes() == null) {
-      at--;
-    }
-    return at;
   }
 
   String describe() {

@@ -7,12 +7,15 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The protocol in random schedules. {@code -Dseed=} runs one again (with {@code -Dsteps=} the
- * shrunk one), {@code -Dschedules=} sets how many run by default; long runs: scripts/simulate.
+ * shrunk one), {@code -Dschedules=} sets how many run by default; long runs: scripts/simulate
+ * --protocol.
  */
+@Tag("slow")
 final class SimulationTest {
   private static final int LENGTH = Integer.getInteger("length", 600);
   private static final int SCHEDULES = Integer.getInteger("schedules", 3_000);

@@ -19,7 +19,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
 /** Everything that the nodes of one simulation share. Confined to the simulation's thread. */
-final class World {
+final class World implements RaftHosts {
   private final Setup setup;
   private final Coverage coverage = new Coverage();
   private final WriteLedger ledger = new WriteLedger();
@@ -105,7 +105,33 @@ final class World {
     return setup;
   }
 
-  Coverage coverage() {
+  @Override
+  public int founders() {
+    return setup.nodes();
+  }
+
+  @Override
+  public int shards() {
+    return setup.shards();
+  }
+
+  @Override
+  public boolean isDead(int node) {
+    return nodes.get(node - 1).dead;
+  }
+
+  @Override
+  public boolean has(Setup.Ground ground) {
+    return setup.ground().contains(ground);
+  }
+
+  @Override
+  public boolean has(Sabotage sabotage) {
+    return setup.sabotage().contains(sabotage);
+  }
+
+  @Override
+  public Coverage coverage() {
     return coverage;
   }
 
@@ -177,8 +203,8 @@ final class World {
     return node -> nodes.get(node - 1).mayLead(log);
   }
 
-  /** Whether what a node sends about a log arrives, and what is sent to it. */
-  boolean reaches(int node, int log) {
+  @Override
+  public boolean reaches(int node, int log) {
     int unreachable = nodes.get(node - 1).unreachable;
     return unreachable != SimulatedNode.EVERYTHING && unreachable != log;
   }

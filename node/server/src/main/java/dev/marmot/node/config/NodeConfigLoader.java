@@ -3,6 +3,7 @@ package dev.marmot.node.config;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
+import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Durations;
@@ -37,7 +38,7 @@ public final class NodeConfigLoader {
   public static final String CLUSTER_SECRET = "MARMOT_CLUSTER_SECRET";
 
   /** What is larger, or gathers under load, is spread over the shards. */
-  public static final int DEFAULT_INLINE_LIMIT = 4 << 10;
+  public static final int DEFAULT_INLINE_LIMIT = OriginOptions.INLINE_LIMIT;
 
   public static final int DEFAULT_MAX_CHANGE_SET_ROWS = 20_000;
   public static final int DEFAULT_MAX_APPLY_MILLIS = 100;

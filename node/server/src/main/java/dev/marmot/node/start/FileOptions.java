@@ -8,14 +8,11 @@ import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
-import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** What the options of a node mean for its SQLite file. Pure. */
 final class FileOptions {
-  /** The longest pause that is expected between two statements of a migration. */
-  private static final Duration SCHEMA_GAP = Duration.ofMillis(500);
 
   private FileOptions() {}
 
@@ -33,7 +30,7 @@ final class FileOptions {
             ? plain.withKeysOf(keyOwner(config))
             : plain;
     return replication.schema().replicates()
-        ? keyed.withSchema(new SchemaPace(SCHEMA_GAP, replication.schemaMaxHold()))
+        ? keyed.withSchema(new SchemaPace(SchemaPace.GAP, replication.schemaMaxHold()))
         : keyed;
   }
 

@@ -99,7 +99,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   /** Call once. The keeper comes first: a checkpoint that has the write lock waits for the pin. */
   public void begin() throws SQLException {
     if (options.keeps(SchemaRule.PIN_IS_RENEWED)) {
-      keeper.start();
+      keeper.start(pace.scheduler());
     }
 
     var unused = pin.renew(known.header());
@@ -144,7 +144,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   public void awaitSettled() {
     try {
       while (!settled()) {
-        Thread.sleep(pace.gap().toMillis() / LOOKS); // nobody tells when a migration is over
+        pace.scheduler().sleep(pace.gap().dividedBy(LOOKS));
       }
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("look at the schema", e);

@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.FileInDoubtException;
+import dev.marmot.sqlite.bookkeeping.SchemaScheduler;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.sql.Connection;
@@ -55,8 +57,19 @@ final class PinKeeper implements AutoCloseable {
     thread.setDaemon(true);
   }
 
-  void start() {
-    thread.start();
+  void start(SchemaScheduler scheduler) {
+    if (!scheduler.schedule(this::scheduledRound)) {
+      thread.start();
+    }
+  }
+
+  /** Skips the check of the file, which depends on real time. */
+  private void scheduledRound() {
+    try {
+      keep();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("advance the read snapshot", e);
+    }
   }
 
   /** Somebody may have committed. Thread-safe. */

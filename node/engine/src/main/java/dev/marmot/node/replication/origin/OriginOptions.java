@@ -55,7 +55,10 @@ public record OriginOptions(
         feature -> true);
   }
 
-  /** What a node uses unless told otherwise. */
+  /** The default of {@code --inline-limit}. */
+  public static final int INLINE_LIMIT = 4 << 10;
+
+  /** What a node uses unless told otherwise, before it sets the inline limit. */
   public static final OriginOptions DEFAULT =
       new OriginOptions(
           4,

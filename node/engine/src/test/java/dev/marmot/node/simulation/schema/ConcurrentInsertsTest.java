@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Key blocks and renumbering on SQLite files. {@code -Dseed=} runs one schedule again; the campaign
  * is {@code scripts/simulate --keys}.
  */
+@Tag("slow")
 final class ConcurrentInsertsTest {
   private static final int SEARCHED = 60;
 
@@ -47,6 +50,13 @@ final class ConcurrentInsertsTest {
     }
   }
 
+  /** With a thread that advances the read snapshot, this seed takes different courses. */
+  @Test
+  void schedule_runTwice_takesTheSameCourse() throws IOException, SQLException {
+    assertThat(run(1065, Set.of(), new TreeMap<>()))
+        .isEqualTo(run(1065, Set.of(), new TreeMap<>()));
+  }
+
   /** Two are left out in {@link KeyBlocksTest}. */
   static Stream<Rule> rules() {
     return Rule.ofKeyBlocks().stream()
@@ -68,11 +78,14 @@ final class ConcurrentInsertsTest {
     assertThat(found).isPresent();
   }
 
-  private void run(long seed, Set<Rule> leftOut, Map<String, Integer> events)
+  /** Returns the counts of events, and where each node ends. */
+  @CanIgnoreReturnValue
+  private String run(long seed, Set<Rule> leftOut, Map<String, Integer> events)
       throws IOException, SQLException {
     try (KeysTrial trial =
         new KeysTrial(seed, Files.createTempDirectory(directory, "seed"), leftOut, events)) {
       trial.run();
+      return events + " " + Stream.of(1, 2, 3).map(id -> trial.node(id).describe()).toList();
     }
   }
 }

@@ -22,10 +22,12 @@ import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Full-text and R-Tree tables that the application writes itself, against a plain file. */
+@Tag("slow")
 class DirectWritesTest {
   private static final String FIVE = "CREATE VIRTUAL TABLE f USING fts5(a, b, tokenize=trigram)";
   private static final String TEXTS = "SELECT rowid, a FROM f ORDER BY 1";

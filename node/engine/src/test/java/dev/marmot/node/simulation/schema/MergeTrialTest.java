@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Merging in random schedules. {@code -Dseed=} runs one again; the campaign is {@code
  * scripts/simulate --merging}.
  */
+@Tag("slow")
 final class MergeTrialTest {
   /** In the large ones a repair, or a parent that is inserted twice, removes contested rows. */
   private static final long[] SEEDS = {1, 2, 3, 4, 51023, 51240, 53019, 80294};

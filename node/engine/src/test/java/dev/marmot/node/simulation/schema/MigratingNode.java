@@ -14,6 +14,9 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.node.simulation.cluster.Interrupted;
+import dev.marmot.node.simulation.cluster.UncertainTables;
+import dev.marmot.node.simulation.cluster.VirtualTime;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
@@ -27,15 +30,12 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
-import dev.marmot.sqlite.store.SchemaView;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -43,13 +43,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A server: its application, its file, and Marmot while it runs. Confined to the test's thread. */
@@ -223,7 +219,7 @@ final class MigratingNode implements AutoCloseable {
   void start() {
     StoreOptions options =
         new StoreOptions("n" + id, TablePatterns.NONE, 100_000, Duration.ofSeconds(1), clock)
-            .withSchema(pace);
+            .withSchema(pace.with(new VirtualTime()));
     SqliteReplicaStore real = SqliteReplicaStore.open(file, configured.apply(options));
     Interrupted interrupted = new Interrupted(powerLosses ? application::synced : () -> {});
     ReplicaStore store = interrupted.around(real);
@@ -397,30 +393,7 @@ final class MigratingNode implements AutoCloseable {
    * @return whether there was anything to compare
    */
   boolean compare(List<MigratingNode> all) {
-    SchemaView schema = life().store().schema();
-    List<UncertainTable> tables = schema.uncertain();
-    for (UncertainTable table : tables) {
-      Map<Long, RowImage> mine = read(table);
-      Map<Long, RowImage> differing = new TreeMap<>();
-      for (MigratingNode node : all) {
-        Map<Long, RowImage> theirs = node.read(table);
-        Stream.concat(mine.values().stream(), theirs.values().stream())
-            .filter(row -> !Objects.equals(mine.get(row.keyHash()), theirs.get(row.keyHash())))
-            .forEach(row -> differing.put(row.keyHash(), row));
-      }
-      if (schema.resend(List.copyOf(differing.values())) == 0) {
-        schema.compared(table);
-      }
-    }
-    return !tables.isEmpty();
-  }
-
-  private Map<Long, RowImage> read(UncertainTable table) {
-    Map<Long, RowImage> rows = new TreeMap<>();
-    try (Reading reading = life().store().openRead()) {
-      reading.rows(table.name(), hash -> true, row -> rows.put(row.keyHash(), row));
-    }
-    return rows;
+    return UncertainTables.compare(store(), all.stream().map(MigratingNode::store).toList());
   }
 
   List<LoggedConflict> conflicts() {

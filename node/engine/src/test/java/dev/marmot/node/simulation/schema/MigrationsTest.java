@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Schema changes in random schedules. {@code -Dseed=} runs one again; long runs: {@code
  * scripts/simulate --migrations}.
  */
+@Tag("slow")
 final class MigrationsTest {
   private static final int FIRST = 35; // in some of these, snapshots are installed
   private static final int SCHEDULES = 8;

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Terms, fencing and rollback on SQLite files. {@code -Dseed=} runs one schedule again; the
  * campaign is {@code scripts/simulate --primary}.
  */
+@Tag("slow")
 final class PrimaryTermsTest {
 
   private static final int SEARCHED = 60;

@@ -12,10 +12,12 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Migrations that create, fill and refill full-text and R-Tree indexes, against a plain file. */
+@Tag("slow")
 class SearchIndexesTest {
   private static final String POSTS =
       "CREATE TABLE t(id INTEGER PRIMARY KEY, title TEXT, body TEXT, shown INT);" + posts(1, 12);

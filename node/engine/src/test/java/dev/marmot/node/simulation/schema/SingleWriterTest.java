@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Random migrations against a plain SQLite file. {@code -Dseed=} runs one again; the campaign is
  * {@code scripts/simulate --single-writer}.
  */
+@Tag("slow")
 final class SingleWriterTest {
   private static final int SCHEDULES = 6;
 

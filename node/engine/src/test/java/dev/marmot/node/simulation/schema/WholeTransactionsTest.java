@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Transactions that exceed a change set, on SQLite files. {@code -Dschedules=} runs more of them.
  */
+@Tag("slow")
 final class WholeTransactionsTest {
   /** Five change sets, as in a real node. */
   private static final int WINDOW = 5 * MigratingNode.MANY_ROWS;

@@ -1,22 +1,28 @@
-package dev.marmot.node.simulation.schema;
+package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.SnapshotTarget;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.util.Optional;
 import java.util.Set;
 
 /**
  * Stands between the protocol and its store, and ends the process before or after a call that
  * writes. Confined to the test's thread.
  */
-final class Interrupted {
+public final class Interrupted {
   private static final Set<String> WRITING =
       Set.of("prepare", "begin", "commit", "capture", "sync", "discardUnsent");
+  private static final Set<String> BEGINNING =
+      Set.of("prepare", "begin", "beginEchoes", "capture", "install");
 
   /** An error, so that the code under test does not handle it. */
-  static final class Killed extends Error {
+  public static final class Killed extends Error {
     private static final long serialVersionUID = 1L;
 
     Killed() {
@@ -25,39 +31,52 @@ final class Interrupted {
   }
 
   /** A call fails, as with a full disk, and the process lives on. */
-  static final class Failed extends RuntimeException {
+  public static final class Failed extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
 
-  private final Runnable synced;
+  /** Observes the calls of the store. */
+  public interface Listener {
+    /** Everything that is committed is durable. */
+    void synced();
+
+    default void captured(CapturedChanges changes) {}
+
+    /** The store is about to begin a transaction, so the application can still commit first. */
+    default void beforeTransaction() {}
+  }
+
+  private final Listener listener;
   private int left;
   private boolean fails;
 
-  /**
-   * @param synced called when everything that is committed is durable
-   */
-  Interrupted(Runnable synced) {
-    this.synced = synced;
+  public Interrupted(Listener listener) {
+    this.listener = listener;
   }
 
   /** Strikes at this passage from now on, counted from 1. */
-  void at(int passage) {
+  public void at(int passage) {
     left = passage;
     fails = false;
   }
 
   /** The same, but only a call that is not made yet is struck, and merely fails. */
-  void failAt(int call) {
+  public void failAt(int call) {
     left = call;
     fails = true;
   }
 
-  boolean hasStruck() {
+  public boolean hasStruck() {
     return left == 0;
   }
 
-  ReplicaStore around(ReplicaStore store) {
+  public ReplicaStore around(ReplicaStore store) {
     return around(ReplicaStore.class, store);
+  }
+
+  /** The same for the installation of a snapshot, whose commit can be struck, too. */
+  SnapshotTarget aroundInstall(SnapshotTarget store) {
+    return around(SnapshotTarget.class, store);
   }
 
   private <T> T around(Class<T> type, T target) {
@@ -68,10 +87,19 @@ final class Interrupted {
             (self, method, arguments) -> {
               boolean writes = WRITING.contains(method.getName());
               pass(writes);
+              if (target instanceof ReplicaStore && BEGINNING.contains(method.getName())) {
+                listener.beforeTransaction();
+              }
               try {
                 Object result = method.invoke(target, arguments);
                 if (method.getName().equals("sync")) {
-                  synced.run();
+                  listener.synced();
+                } else if (result instanceof Optional<?> some
+                    && some.orElse(null) instanceof CapturedChanges changes) {
+                  listener.captured(changes);
+                } else if (result instanceof InstallTransaction tx
+                    && type == SnapshotTarget.class) {
+                  return around(InstallTransaction.class, tx);
                 }
                 pass(writes && !fails && !method.getName().equals("begin"));
                 if (result instanceof PreparedMigration migration) {

@@ -1,0 +1,256 @@
+package dev.marmot.node.simulation.cluster;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.replication.Donation;
+import dev.marmot.node.replication.WatchedLogs;
+import dev.marmot.node.replication.apply.Applier;
+import dev.marmot.node.replication.apply.ApplierOptions;
+import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.EpochCounter;
+import dev.marmot.node.replication.order.Floors;
+import dev.marmot.node.replication.order.OlderCopyCheck;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.origin.Origin;
+import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.node.replication.retention.LogMaintenance;
+import dev.marmot.node.replication.retention.Skips;
+import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ConflictHead;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of Marmot on a server: the production store, origin, applier and log maintenance, with
+ * the options of a new cluster. Each method is one step of one of its threads.
+ */
+final class SqliteProcess implements AutoCloseable {
+  private static final int MAX_ROWS = ApplierOptions.DEFAULT.maxRows();
+
+  final SqliteReplicaStore store;
+  final Interrupted interrupted;
+  final Applier applier;
+  final Skips skips;
+  private final int id;
+  private final ProtocolRules rules;
+  private final ReplicaStore watched;
+  private final ChunkIndex chunks;
+  private final OrderedLogs logs;
+  private final Origin origin;
+  private final LogMaintenance maintenance;
+  private final Map<SqliteProcess, Long> learned = new HashMap<>();
+  private @Nullable Donation donation;
+
+  SqliteProcess(SqliteServer server, Mix mix, RandomGenerator random) {
+    id = server.id;
+    ProtocolRules all = ProtocolRules.ALL;
+    rules =
+        new ProtocolRules(
+            all.windowKeys(),
+            all.pieceBytes(),
+            all.chunkBytes(),
+            mix.leftOut(ProtocolRules.Rule.class));
+    store = SqliteReplicaStore.open(server.file, options(server, mix));
+    store.kept().keepWritersAfter(-1);
+    interrupted = new Interrupted(server);
+    watched = interrupted.around(store);
+    chunks = new ChunkIndex(store::state, rules);
+    skips = new Skips(watched, rules);
+    logs = server.raft.start(chunks, skips, random);
+    EpochCounter epochs = server.raft.epochs();
+    OrderedLogs checked =
+        new WatchedLogs(
+            logs,
+            new OlderCopyCheck(
+                id,
+                store.state(),
+                store.newestSeq(),
+                store::mark,
+                epochs.load(),
+                epochs::hasOpened,
+                epochs::isForeign));
+    applier = new Applier(id, checked, watched, chunks, MAX_ROWS, rules, new Applier.Observer() {});
+    origin =
+        new Origin(
+            id,
+            logs,
+            watched,
+            applier::state,
+            chunks,
+            epochs,
+            OriginOptions.DEFAULT.withInlineLimit(OriginOptions.INLINE_LIMIT),
+            rules,
+            () -> {});
+    maintenance =
+        new LogMaintenance(
+            id,
+            logs,
+            watched,
+            chunks,
+            skips,
+            new LogMaintenance.Options(Duration.ofMinutes(2), server.raft::leadsOrderLog, rules));
+    origin.open();
+  }
+
+  private static StoreOptions options(SqliteServer server, Mix mix) {
+    StoreOptions defaults = StoreOptions.defaults("n" + server.id);
+    SchemaPace pace = new SchemaPace(SchemaPace.GAP);
+    return new StoreOptions(
+            defaults.name(),
+            defaults.excluded(),
+            StoreOptions.DEFAULT_CONFLICT_ROWS,
+            defaults.poll(),
+            server.time)
+        .withKeysOf(new KeyOwner(server.id, Set.of(1, 2, 3)))
+        .withSchema(
+            new SchemaPace(
+                pace.gap(),
+                pace.longestLock(),
+                pace.manyRows(),
+                mix.leftOut(SchemaRule.class),
+                server.time))
+        .without(mix.leftOut(MergeRule.class));
+  }
+
+  /** While the schema is changing, the thread waits and the rest of the cluster goes on. */
+  void send(long now) {
+    if (store.schema().settled()) {
+      origin.step(now);
+      if (origin.withholds() && !applier.fencing().isDue()) {
+        applier.fencing().suspect();
+      }
+      maintenance.step(now);
+    }
+  }
+
+  /** Returns whether there may be more to apply. */
+  @CanIgnoreReturnValue
+  boolean apply() {
+    boolean more = applier.step();
+    if (!more) {
+      store.reserveKeys(() -> {});
+    }
+    return more;
+  }
+
+  /** Fetches the entries that this node's conflict log lacks. */
+  void learnFrom(SqliteProcess other) {
+    List<ConflictHead> lacking =
+        store
+            .kept()
+            .lackingConflicts(
+                other.store.kept().conflictHeads(learned.getOrDefault(other, 0L), 1_000));
+    applier.learn(
+        lacking.stream()
+            .flatMap(it -> other.store.kept().conflict(it.id(), false).stream())
+            .toList());
+    lacking.forEach(head -> learned.put(other, head.id()));
+  }
+
+  long position() {
+    return applier.state().position();
+  }
+
+  /** The earliest position of the snapshot without which this node cannot go on. */
+  OptionalLong snapshotNeeded() {
+    OptionalLong rollback = applier.fencing().snapshotNeeded();
+    long needed = Math.max(Math.max(Floors.needed(logs), skips.needed()), rollback.orElse(-1));
+    return needed > position() || rollback.isPresent()
+        ? OptionalLong.of(needed)
+        : OptionalLong.empty();
+  }
+
+  /** Continues a snapshot for another node; empty until this node's pending rows are ordered. */
+  Optional<Snapshot> donate() {
+    if (donation == null) {
+      if (!store.schema().settled() || !store.schema().pending().isEmpty()) {
+        return Optional.empty(); // the store would refuse
+      }
+      donation =
+          Donation.open(
+              new Donation.Donor(id, position(), logs, store, chunks, MAX_ROWS, rules),
+              Donation.Purpose.ANOTHER_NODE);
+    }
+    try {
+      if (!donation.step()) {
+        return Optional.empty();
+      }
+    } catch (IllegalStateException e) {
+      if (!String.valueOf(e.getMessage()).endsWith("ask again")) {
+        throw e;
+      }
+      endDonation(); // this node has skipped a part of its own logs
+      return Optional.empty();
+    }
+    Snapshot snapshot = donation.seal();
+    endDonation();
+    return Optional.of(snapshot);
+  }
+
+  void endDonation() {
+    if (donation != null) {
+      donation.close();
+      donation = null;
+    }
+  }
+
+  boolean install(Snapshot snapshot) {
+    endDonation();
+    return applier.install(interrupted.aroundInstall(store), snapshot, false);
+  }
+
+  /** Whether everything in the file is in the order log, and applied here. */
+  boolean hasSentAll() {
+    return store.schema().settled() && store.newestSeq() <= applier.state().newestOwnSeq();
+  }
+
+  boolean isReady() {
+    return origin.progress().ready();
+  }
+
+  boolean isIdleAt(long position) {
+    return store.state().position() >= position
+        && isReady()
+        && origin.progress().inFlight() == 0
+        && snapshotNeeded().isEmpty()
+        && hasSentAll();
+  }
+
+  /** What a clean stop does before it closes the store. */
+  void finish() {
+    applier.settleAll();
+    store.widenKeys();
+    store.reserveKeys(() -> {});
+  }
+
+  @Override
+  public void close() {
+    endDonation();
+    store.close();
+  }
+
+  @Override
+  public String toString() {
+    return "position %d, change log sent to %d of %d, %s, snapshot needed: %s"
+        .formatted(
+            position(),
+            applier.state().newestOwnSeq(),
+            store.newestSeq(),
+            origin.progress(),
+            snapshotNeeded());
+  }
+}

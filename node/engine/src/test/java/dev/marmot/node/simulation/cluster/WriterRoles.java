@@ -1,0 +1,116 @@
+package dev.marmot.node.simulation.cluster;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.node.simulation.SimulatedRaft;
+import dev.marmot.node.simulation.oracle.Applications;
+import dev.marmot.node.simulation.oracle.RunLog;
+import dev.marmot.node.simulation.oracle.Workload;
+import dev.marmot.sqlite.WriterTerm;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands in for the operator and the lease: it proposes terms, and opens and closes the files as
+ * the nodes learn of them. The terms, fencing and rollback are the production code's.
+ */
+final class WriterRoles {
+  /**
+   * @param primary 0 for all writers
+   * @param forced whether the other nodes keep writing until they see the new term
+   */
+  private record Switch(WriterTerm from, int primary, boolean forced) {}
+
+  private final List<SqliteServer> servers;
+  private final SimulatedRaft raft;
+  private final Applications applications;
+  private final RunLog log;
+
+  /** By node, the newest term in which it has stopped its writes for a handover. */
+  private final Map<Integer, Long> stoppedIn = new HashMap<>();
+
+  private final Set<Integer> drained = new HashSet<>();
+  private WriterTerm term = WriterTerm.NONE;
+  private @Nullable Switch wanted;
+
+  WriterRoles(
+      List<SqliteServer> servers, SimulatedRaft raft, Applications applications, RunLog log) {
+    this.servers = servers;
+    this.raft = raft;
+    this.applications = applications;
+    this.log = log;
+  }
+
+  /** 0 when all nodes write. */
+  int primary() {
+    return term.primary();
+  }
+
+  boolean isSwitching() {
+    return wanted != null;
+  }
+
+  /**
+   * Makes a node the primary if it is fit; if it is the primary, lets all nodes write.
+   *
+   * @return whether a switch has begun
+   */
+  @CanIgnoreReturnValue
+  boolean switchTo(SqliteServer server, boolean forced) {
+    if (wanted != null
+        || !server.isReachable()
+        || !server.process().applier.state().writers().equals(term)) {
+      return false;
+    }
+    step(server);
+    if (server.process().snapshotNeeded().isPresent()
+        || !(term.mayWrite(server.id) || server.process().hasSentAll())) {
+      return false;
+    }
+    int primary = term.primary() == server.id ? 0 : server.id;
+    wanted = new Switch(term, primary, forced);
+    drained.clear();
+    log.note("switch to primary " + primary + (forced ? ", forced" : ""));
+    applications.round().primary(server.id);
+    if (primary == 0) {
+      applications.round().switchedToAll(server.id);
+    } else if (forced) {
+      servers.stream().filter(it -> it != server).forEach(it -> applications.round().fenced(it.id));
+    }
+    return true;
+  }
+
+  /** The node looks at its role. */
+  void step(SqliteServer server) {
+    SqliteProcess process = server.process();
+    WriterTerm seen = process.applier.state().writers();
+    if (seen.number() > term.number()) {
+      term = seen;
+      wanted = null;
+      log.count("workload: " + Workload.MODE_SWITCHES, 1);
+    }
+    Switch next = wanted;
+    boolean handover = next != null && !next.forced() && next.primary() != 0;
+    boolean drains =
+        next != null && handover && next.primary() != server.id && server.isReachable();
+    if (drains) {
+      stoppedIn.put(server.id, term.number());
+    }
+    boolean open =
+        seen.mayWrite(server.id)
+            && !process.applier.fencing().isDue()
+            && stoppedIn.getOrDefault(server.id, -1L) < seen.number();
+    process.store.refuseWrites(open ? Optional.empty() : Optional.of("cannot write: standby"));
+    if (drains && process.hasSentAll()) {
+      drained.add(server.id);
+    }
+    if (next != null && (!handover || drained.size() == servers.size() - 1)) {
+      raft.propose(EntryBuilder.term(next.from(), next.primary(), false));
+    }
+  }
+}

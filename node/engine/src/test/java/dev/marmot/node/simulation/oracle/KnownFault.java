@@ -1,0 +1,214 @@
+package dev.marmot.node.simulation.oracle;
+
+import dev.marmot.node.simulation.oracle.Commit.Action;
+import dev.marmot.node.simulation.oracle.Finding.Kind;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The expected failures: ways in which Marmot is known to differ from a plain file. The oracle
+ * reports them like any other finding; this list only keeps them from failing a run. Each is
+ * limited to the rows and circumstances that cause it. Delete a constant when its fault is fixed.
+ */
+public enum KnownFault {
+  /** Without its before-image, an update overwrites other nodes' columns and increments. */
+  STATED_FALLBACK {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER)
+          && round.writers(finding.row()).count() > 1
+          && round
+              .writers(finding.row())
+              .anyMatch(
+                  node ->
+                      round.hasStatedCause(
+                          new Round.WholeUpdate(node, finding.table(), finding.row())));
+    }
+  },
+
+  /** A schema statement or VACUUM resends its node's pending rows of all tables, as new writes. */
+  SCHEMA_STATEMENT_RESENDS_ROWS {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER, Kind.EXTRA_ROW)
+          && round.writers(finding.row()).anyMatch(round::changedSchema);
+    }
+  },
+
+  /** A row that is moved under a concurrently deleted parent is deleted with its descendants. */
+  MOVED_ROW_IS_DELETED {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.REMOVED_ROW, Kind.OVERWRITTEN_VALUE)
+          && isPair(finding, round, Action.MOVE, Action.DELETE);
+    }
+  },
+
+  /** When one row is renumbered, its node drops the before-images of all tables. */
+  RENUMBERING_DROPS_BEFORE_IMAGES {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER, Kind.EXTRA_ROW)
+          && round
+              .writers(finding.row())
+              .boxed()
+              .flatMap(round::of)
+              .anyMatch(
+                  it ->
+                      it.inserts()
+                          && Set.of(Workload.KEYLESS, Workload.BULK_INSERTS)
+                              .contains(it.workload()));
+    }
+  },
+
+  /** Of two rows that take one UNIQUE value, the first is deleted even if it is an old row. */
+  UNIQUE_UPDATE_DELETES_ROW {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.REMOVED_ROW)
+          && round.pair(Workload.UNIQUE).stream().anyMatch(it -> it.names(finding.row()));
+    }
+  },
+
+  /** Two decrements add up to a value that the counter's CHECK forbids. */
+  COUNTER_VIOLATES_CHECK {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return !round.pair(Workload.CHECKS).isEmpty()
+          && (finding.detail().equals("CHECK constraint failed in stock")
+              || (finding.table().equals("stock") && finding.detail().startsWith("n is -1,")));
+    }
+  },
+
+  /** A child is deleted where its parent's key is changed concurrently, in spite of the cascade. */
+  CHILD_OF_RENAMED_KEY_IS_DELETED {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.REMOVED_ROW)
+          && finding.table().equals("link")
+          && isPair(finding, round, Action.CHANGE_KEY, Action.INSERT);
+    }
+  },
+
+  /**
+   * After a schema statement that Marmot did not watch, it resends rows. A parent that is deleted
+   * meanwhile leaves its new children as orphans.
+   */
+  RESENT_PARENT_LEAVES_ORPHANS {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.FOREIGN_KEY_CHECK, Kind.WRONG_VALUE, Kind.EXTRA_ROW)
+          && Workload.of(finding.table()) == Workload.FOREIGN_KEYS
+          && round
+              .changedSchemaUnwatched()
+              .flatMap(round::of)
+              .anyMatch(
+                  it ->
+                      it.names(finding.row())
+                          && (it.inserts() || it.actions().contains(Action.MOVE)));
+    }
+  },
+
+  /** A large transaction arrives in parts if its node has an unsent schema change, of any table. */
+  SCHEMA_CHANGE_SPLITS_LARGE_TRANSACTION {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.TORN_TRANSACTION, Kind.WRONG_VALUE, Kind.EXTRA_ROW)
+          && finding.table().equals("big")
+          && round.wasTorn("big", "")
+          && round.commits.stream()
+              .anyMatch(
+                  it ->
+                      it.workload() == Workload.LARGE_TRANSACTIONS
+                          && round.changedSchema(it.node()));
+    }
+  },
+
+  /**
+   * A switch to all writers does not wait for the primary's unsent commits. Their keys are from no
+   * block and their rows do not merge, so they replace other nodes' rows.
+   */
+  SWITCH_TO_ALL_MEETS_UNSENT_COMMITS {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(
+              Kind.REMOVED_ROW,
+              Kind.EXTRA_ROW,
+              Kind.WRONG_VALUE,
+              Kind.OVERWRITTEN_VALUE,
+              Kind.WRONG_COUNTER,
+              Kind.CHANGED_KEY,
+              Kind.SENT_WHOLE,
+              Kind.FOREIGN_KEY_CHECK)
+          && round.formerPrimaries.stream()
+              .flatMap(round::of)
+              .anyMatch(
+                  it ->
+                      finding.table().isEmpty()
+                          || it.workload().tables().contains(finding.table()));
+    }
+  },
+
+  /** Until its triggers are back, a rebuilt table takes other nodes' keys, and deleted rows'. */
+  REBUILT_TABLE_LEAVES_ITS_BLOCK {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return finding.is(Kind.CHANGED_KEY, Kind.REMOVED_ROW)
+          && round.did(Action.INSERT, finding.row())
+          && round.commits.stream()
+              .anyMatch(
+                  it ->
+                      it.actions().contains(Action.REBUILD)
+                          && it.altered().equals(Optional.of(finding.table())));
+    }
+  },
+
+  /** Two nodes give one row two different keys, and it stays under both. */
+  KEY_CHANGED_TWICE {
+    @Override
+    boolean explains(Finding finding, Round round) {
+      return Set.of("label", "link").contains(finding.table())
+          && finding.is(Kind.EXTRA_ROW, Kind.WRONG_VALUE)
+          && isPair(finding, round, Action.CHANGE_KEY);
+    }
+  },
+
+  /**
+   * A statement of more than four rows takes other nodes' keys, so rows are renumbered. Until then
+   * they hide a part of the other node's insert, which statements on all its rows then miss.
+   */
+  BULK_INSERT_LEAVES_ITS_BLOCK {
+    @Override
+    boolean explains(Finding finding, Round round) {
+
+      return round.did(Action.BULK_INSERT, finding.row())
+          && (finding.is(Kind.CHANGED_KEY)
+              || (round.wasTorn(finding.table(), finding.row())
+                  && finding.is(Kind.TORN_TRANSACTION, Kind.WRONG_VALUE, Kind.EXTRA_ROW)));
+    }
+  };
+
+  /** Begins the name of each count of expected failures. */
+  public static final String EVENT = "expected failure: ";
+
+  abstract boolean explains(Finding finding, Round round);
+
+  static Optional<KnownFault> explaining(Finding finding, Round round) {
+    return Stream.of(values()).filter(it -> it.explains(finding, round)).findFirst();
+  }
+
+  /** The name under which the rounds with such a finding are counted. */
+  public String event(Kind kind) {
+    return EVENT + this + ", " + kind;
+  }
+
+  /** Whether the concurrent pair of the finding's workload has done these things. */
+  private static boolean isPair(Finding finding, Round round, Action... actions) {
+    return round.pair(Workload.of(finding.table())).stream()
+        .flatMap(it -> it.actions().stream())
+        .collect(Collectors.toSet())
+        .equals(Set.of(actions));
+  }
+}
