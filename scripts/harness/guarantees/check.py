@@ -13,7 +13,7 @@ from .. import command
 from ..feeding.progress import await_sink
 from ..feeding.sinks import follow_files
 from ..program import ProgramEnded, failures, kill_together
-from . import blog, coverage, elle, fates, journal, judge, report, rows, surroundings
+from . import blog, coverage, elle, fates, journal, judge, mixed, report, rows, surroundings
 from .faults import Faults
 from .health import Health
 from .history import Anomaly, Passed, Snapshot, committed
@@ -48,6 +48,8 @@ Beside each node two applications write and one reads; what they saw is judged i
 With --writers primary they write as fast as they can, through the proxies and into any file that allows it, and the
 history must be that of a single server. The faults are processes, operations (handovers), network and clocks.""")
     made.add_argument("--writers", choices=("all", "primary"), default="all", help="of the cluster (%(default)s)")
+    made.add_argument("--mixed", action="store_true",
+                      help="the simulator's workloads with default options; a plain SQLite file is the oracle")
     made.add_argument("--witness", action="store_true", help="with --writers primary: the last node is a witness")
     made.add_argument("--faults", type=lambda text: text.split(","),
                       help="some of those above, with commas (all but power)")
@@ -254,7 +256,8 @@ def conflict(entry):
 def torture(chosen, home, planted=None):
     """One run. What was recorded is judged also when the end was not reached."""
     with Site() as site:
-        run = (serial.PrimaryRun if chosen.writers == "primary" else Run)(chosen, home, site)
+        kind = mixed.MixedRun if chosen.mixed else serial.PrimaryRun if chosen.writers == "primary" else Run
+        run = kind(chosen, home, site)
         for node in site.nodes if planted else ():
             node.variables.update(without_rule(os.path.dirname(home), planted))
             # Entries that are applied one by one meet more of the rules than those that gather.
@@ -285,9 +288,11 @@ def main():
     """scripts/torture."""
     made = options()
     chosen = parse(made)
-    possible = serial.GROUPS if chosen.writers == "primary" else GROUPS
+    if chosen.mixed and (chosen.writers != "all" or chosen.nodes != 3):
+        made.error("cannot use --mixed with --writers or --nodes: it has three nodes, and switches their mode itself")
+    possible = mixed.GROUPS if chosen.mixed else serial.GROUPS if chosen.writers == "primary" else GROUPS
     chosen.faults = ["processes"] if chosen.short else chosen.faults or possible
-    if chosen.writers == "all" and "power" in chosen.faults:
+    if chosen.writers == "all" and "power" in chosen.faults and not chosen.mixed:
         possible = ("power", "processes", "operations", "network")
     if chosen.writers == "all" and chosen.witness:
         made.error("cannot use --witness without --writers primary")

@@ -6,11 +6,20 @@ import pathlib
 import re
 import time
 
+from ..cluster import Cluster
+from ..program import failures
 from .history import Anomaly
 
 # For this load; the heap is 256 MiB.
 BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000}
 ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*(?:\n[a-z]\S*(?:Exception|Error).*(?:\n\tat .*){0,4})?")
+
+
+def failures_and_errors(cluster: Cluster) -> list[Anomaly]:
+    """Programs that ended, and errors in the logs of the nodes."""
+    return [Anomaly("failed", text) for text in failures(cluster.programs())] + [
+        Anomaly("error", f"{node.name}: {line[0][:900]}")
+        for node in cluster.nodes if node.process for line in ERROR.finditer(node.said())]
 
 
 class Health:

@@ -47,8 +47,9 @@ class Site(contextlib.ExitStack):
         secret = os.urandom(24).hex()
         for node in servers:
             node.log = f"{node.home}.log"  # not on a disk that is filled or lost
-            # Applications go on inserting while their nodes are dead.
-            node.variables.update(MARMOT_CLUSTER_SECRET=secret, MARMOT_KEY_RESERVE="2048")
+            node.variables["MARMOT_CLUSTER_SECRET"] = secret
+            if not chosen.mixed:  # Applications go on inserting while their nodes are dead.
+                node.variables["MARMOT_KEY_RESERVE"] = "2048"
         for node in self.nodes if "full" in chosen.faults else ():
             self.enter_context(own_disk(node.home))
             self.enter_context(own_disk(node.raft))
@@ -57,5 +58,5 @@ class Site(contextlib.ExitStack):
             for node in self.nodes:
                 pathlib.Path(f"{node.home}.clock").write_bytes(bytes(8))
                 node.variables.update(LD_PRELOAD=library, CLOCK_OFFSET=f"{node.home}.clock")
-        if chosen.writers == "all":
+        if chosen.writers == "all" and not chosen.mixed:
             furnish(self.nodes, power.library(home) if "power" in chosen.faults else None, chosen.lying_disk)

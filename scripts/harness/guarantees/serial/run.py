@@ -11,7 +11,7 @@ from ...node import Node, wait
 from ...program import failures
 from .. import journal, report, rows, surroundings
 from ..faults import Faults
-from ..health import ERROR
+from ..health import failures_and_errors
 from ..history import Anomaly
 from ..site import Site
 from . import judge, workload
@@ -149,9 +149,7 @@ class PrimaryRun:
 
     def last_anomalies(self) -> list[Anomaly]:
         """Programs that ended, and errors in the logs of the nodes."""
-        return [Anomaly("failed", text) for text in failures(self.cluster.programs())] + [
-            Anomaly("error", f"{node.name}: {line[0][:900]}")
-            for node in self.cluster.nodes for line in ERROR.finditer(node.said())]
+        return failures_and_errors(self.cluster)
 
     def report(self) -> None:
         """Prints what happened, and writes the pages."""
