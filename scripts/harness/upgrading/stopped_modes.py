@@ -193,12 +193,14 @@ class StoppedPrimary(_Stopped):
              "the rollback", 60)
         self.listings = {node.number: listing(node) for node in self.cluster.nodes}
         self._depose(self.three)
+        # Not after the stop: node 1 would then compare its tables, which hides a loss of change log rows.
+        self.oracle.write(self.one, "CREATE TABLE late(k TEXT PRIMARY KEY); INSERT INTO late VALUES('sent')")
+        self.one.ask("/api/v1/position", 60)
         with _transaction(self.two, ""):
             self._commit(self.two, "UPDATE post SET body='unapplied' WHERE id=9; DELETE FROM post WHERE id=10")
             self.expected["term"] = self.one.status()["primary"]["term"]
             self.cluster.kill_all()
         self._write_unsent(self.one)
-        self.oracle.write(self.one, "CREATE TABLE late(k TEXT PRIMARY KEY); INSERT INTO late VALUES('unsent')")
 
     def _depose(self, node: Node) -> None:
         """Kills a primary whose application goes on writing. Node 1 then writes under some of the same keys."""

@@ -1,9 +1,15 @@
 package dev.marmot.node.upgrade;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.protobuf.Message;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.control.ProtoJson;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,9 +49,12 @@ final class StoredCluster {
   private final String bootstrap = LocalPorts.choose(3).bootstrap(3);
 
   StoredCluster(Path home, int format) throws IOException, NoSuchAlgorithmException {
+    this(home, "format-" + format);
+  }
+
+  StoredCluster(Path home, String name) throws IOException, NoSuchAlgorithmException {
     this.home = home;
-    try (InputStream packed =
-            getClass().getResourceAsStream("/releases/format-" + format + ".zst");
+    try (InputStream packed = getClass().getResourceAsStream("/releases/" + name + ".zst");
         ZipInputStream zip = new ZipInputStream(new ZstdInputStream(packed).setDict(largeRow()))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = home.resolve(entry.getName());
@@ -104,11 +113,28 @@ final class StoredCluster {
     return rows.stream().sorted().toList();
   }
 
+  /** Each entry that the old release listed is there, with each of its fields. */
+  static void assertListed(Path file, String list, Message reply) throws IOException {
+    JsonArray before = new JsonObject(Files.readString(file)).getJsonArray(list);
+    JsonArray now = new JsonObject(ProtoJson.line(reply)).getJsonArray(list);
+    assertThat(before).isNotEmpty();
+    for (Object old : before) {
+      assertThat(now)
+          .anySatisfy(
+              entry ->
+                  assertThat(((JsonObject) entry).getMap())
+                      .containsAllEntriesOf(((JsonObject) old).getMap()));
+    }
+  }
+
+  static Connection connect(Path database) throws SQLException {
+    return DriverManager.getConnection("jdbc:sqlite:" + database + "?busy_timeout=30000");
+  }
+
   /** Runs one statement; returns the first column of its rows. */
   static List<String> query(Path database, String sql) throws SQLException {
     List<String> values = new ArrayList<>();
-    try (Connection connection =
-            DriverManager.getConnection("jdbc:sqlite:" + database + "?busy_timeout=30000");
+    try (Connection connection = connect(database);
         Statement statement = connection.createStatement()) {
       if (statement.execute(sql)) {
         ResultSet rows = statement.getResultSet();

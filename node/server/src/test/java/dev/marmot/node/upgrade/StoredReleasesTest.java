@@ -1,14 +1,13 @@
 package dev.marmot.node.upgrade;
 
+import static dev.marmot.node.upgrade.StoredCluster.assertListed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.Message;
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.control.ProtoJson;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ColumnValue;
 import dev.marmot.proto.v1.ConflictEntry;
@@ -20,9 +19,6 @@ import dev.marmot.proto.v1.HeldRequest;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
-import io.vertx.core.json.JsonArray;
-import io.vertx.core.json.JsonObject;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,20 +89,6 @@ final class StoredReleasesTest {
 
   private static boolean shows(ConflictEntry entry, String key) {
     return entry.getKeyList().stream().map(ColumnValue::getValue).anyMatch(v -> v.contains(key));
-  }
-
-  /** Each entry that the old release listed is there, with each of its fields. */
-  private static void assertListed(Path file, String list, Message reply) throws IOException {
-    JsonArray before = new JsonObject(Files.readString(file)).getJsonArray(list);
-    JsonArray now = new JsonObject(ProtoJson.line(reply)).getJsonArray(list);
-    assertThat(before).isNotEmpty();
-    for (Object old : before) {
-      assertThat(now)
-          .anySatisfy(
-              entry ->
-                  assertThat(((JsonObject) entry).getMap())
-                      .containsAllEntriesOf(((JsonObject) old).getMap()));
-    }
   }
 
   private void start(StoredCluster cluster, int node, Map<String, String> options) {

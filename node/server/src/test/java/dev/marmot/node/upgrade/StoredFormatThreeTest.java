@@ -1,0 +1,216 @@
+package dev.marmot.node.upgrade;
+
+import static dev.marmot.node.upgrade.StoredCluster.query;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.marmot.node.Node;
+import dev.marmot.node.RunningNode;
+import dev.marmot.node.control.ControlPlane;
+import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.ColumnValue;
+import dev.marmot.proto.v1.ConflictEntry;
+import dev.marmot.proto.v1.ConflictsReply;
+import dev.marmot.proto.v1.ConflictsRequest;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.PolicyReply;
+import dev.marmot.proto.v1.PolicyRequest;
+import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.proto.v1.StatusRequest;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Clusters that 1.0.0 wrote reach the rows that their applications' statements give on a plain
+ * file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
+ */
+final class StoredFormatThreeTest {
+  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+
+  /** Their rows may get other keys: one has no declared key, and the other has bulk inserts. */
+  private static final Set<String> RENUMBERED = Set.of("event", "ticket");
+
+  private static final List<String> QUERIES =
+      List.of(
+          "'post '||id||' '||title||' '||quote(body)||' '||quote(views) FROM post",
+          "'comment '||k||' '||quote(post)||' '||body FROM comment",
+          "'name '||a||' '||quote(b)||' '||c||' '||v FROM name",
+          "'account '||id||' '||email||' '||owner FROM account",
+          "'event '||what FROM event",
+          "'ticket '||title FROM ticket",
+          "'reply '||title||' to '||(SELECT title FROM ticket WHERE id=reply.ticket) FROM reply",
+          "'search '||rowid||' '||words FROM search('words')",
+          "'late '||k FROM late",
+          "'index '||name FROM pragma_index_list('comment')",
+          "'orphan in '||\"table\" FROM pragma_foreign_key_check",
+          "'integrity '||integrity_check FROM pragma_integrity_check");
+
+  private static final String TICKET_KEYS = "SELECT id||' '||title FROM ticket ORDER BY id";
+
+  @TempDir Path home;
+  private final Map<Integer, RunningNode> nodes = new TreeMap<>();
+
+  @AfterEach
+  void stop() {
+    nodes.values().parallelStream().forEach(RunningNode::close);
+  }
+
+  @Test
+  void writers_keepUnsentCommitsAndConflicts_andGoOnMerging() throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-3-all");
+    NODES.forEach(node -> start(cluster, node, Map.of()));
+
+    assertNothingIsLost(cluster);
+
+    writeConcurrently(cluster, 1);
+    assertNothingIsLost(cluster);
+  }
+
+  @Test
+  void thePrimary_keepsItsUnsentCommits_andTheDeposedOneRollsBack() throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-3-primary");
+    // The mode comes from the files. Another winner of the election would roll node 1 back.
+    start(cluster, 1, Map.of());
+    start(cluster, 2, Map.of("candidate", "never"));
+    start(cluster, 3, Map.of("candidate", "never"));
+    await().atMost(SOON).until(() -> status(1).getPrimary().getServing());
+
+    assertNothingIsLost(cluster);
+    assertThat(status(1).getPrimary().getTerm()).isGreaterThanOrEqualTo(expected().getLong("term"));
+
+    String insert = "INSERT INTO post(title) VALUES('gets the next key')";
+    for (int standby : List.of(2, 3)) {
+      assertThatThrownBy(() -> query(cluster.file(standby, "app.db"), insert))
+          .hasMessageContaining("is a standby");
+    }
+    query(cluster.file(1, "app.db"), insert);
+    query(plainFile(), insert);
+    assertNothingIsLost(cluster);
+    assertThat(query(cluster.file(1, "app.db"), TICKET_KEYS))
+        .isEqualTo(query(plainFile(), TICKET_KEYS));
+  }
+
+  /** Writes on this node and all later ones. None commits before all have written. */
+  private void writeConcurrently(StoredCluster cluster, int node) throws SQLException {
+    String count = "UPDATE post SET views=views+" + node + " WHERE id=60";
+    try (Connection connection = StoredCluster.connect(cluster.file(node, "app.db"));
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate("BEGIN IMMEDIATE; " + count);
+      statement.executeUpdate("INSERT INTO post(title) VALUES('new " + node + "')");
+      long key = statement.executeQuery("SELECT last_insert_rowid()").getLong(1);
+      query(plainFile(), "INSERT INTO post(id, title) VALUES(%d, 'new %d')".formatted(key, node));
+      query(plainFile(), count);
+      if (node < NODES.size()) {
+        writeConcurrently(cluster, node + 1);
+      }
+      statement.executeUpdate("COMMIT");
+    }
+  }
+
+  private void assertNothingIsLost(StoredCluster cluster) throws Exception {
+    for (int node : NODES) {
+      control(node).awaitReady(SOON);
+    }
+    for (int node : NODES) {
+      var unused =
+          control(node).answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
+    }
+    JsonObject stored = expected().getJsonObject("policy");
+    for (int node : NODES) {
+      Path database = cluster.file(node, "app.db");
+      assertThat(rows(database))
+          .as("node " + node)
+          .containsExactlyInAnyOrderElementsOf(rows(plainFile()));
+      assertThat(query(database, TICKET_KEYS))
+          .isEqualTo(query(cluster.file(1, "app.db"), TICKET_KEYS));
+      assertThat(status(node).getHeldRows() + status(node).getParkedRows()).isZero();
+      PolicyReply policy =
+          control(node).answer(ControlGrpc.getPolicyMethod(), PolicyRequest.getDefaultInstance());
+      assertThat(policy.getRulesList()).isEqualTo(stored.getJsonArray("rules").getList());
+      // Nodes exchange the entries that only one of them could log.
+      await()
+          .pollDelay(Duration.ZERO)
+          .atMost(SOON)
+          .untilAsserted(() -> assertConflicts(cluster, node));
+    }
+  }
+
+  private void assertConflicts(StoredCluster cluster, int node) throws IOException {
+    ConflictsRequest all = ConflictsRequest.newBuilder().setLimit(1000).build();
+    ConflictsReply log = control(node).answer(ControlGrpc.getConflictsMethod(), all);
+    Path listing = cluster.file(node, "conflicts.json");
+    StoredCluster.assertListed(listing, "conflicts", log);
+    int stored = new JsonObject(Files.readString(listing)).getJsonArray("conflicts").size();
+    List<ConflictEntry> entries = log.getConflictsList();
+    // 1.0.0 logged two of the losses twice. This version must add each further loss once.
+    Stream<String> old = losses(entries.subList(0, stored)).distinct();
+    assertThat(Stream.concat(old, losses(entries.subList(stored, entries.size()))))
+        .as("conflicts of node " + node)
+        .containsExactlyInAnyOrderElementsOf(
+            expected().getJsonArray("lost").stream().map(String::valueOf).toList());
+  }
+
+  private static Stream<String> losses(List<ConflictEntry> entries) {
+    return entries.stream()
+        .filter(it -> !(it.getReason().equals("RENUMBERED") && RENUMBERED.contains(it.getTable())))
+        .map(StoredFormatThreeTest::describe);
+  }
+
+  /** The table, the reason, the losing node, and the lost value or else the key. */
+  private static String describe(ConflictEntry entry) {
+    String lost =
+        entry.getLosingList().stream()
+            .map(ColumnValue::getValue)
+            .filter(value -> value.startsWith("lost"))
+            .findFirst()
+            .orElseGet(() -> entry.getKey(0).getValue());
+    return "%s %s %d %s"
+        .formatted(entry.getTable(), entry.getReason(), entry.getLosingOrigin(), lost);
+  }
+
+  private static List<String> rows(Path database) throws SQLException {
+    List<String> rows = new ArrayList<>();
+    for (String sql : QUERIES) {
+      rows.addAll(query(database, "SELECT " + sql));
+    }
+    return rows;
+  }
+
+  private Path plainFile() {
+    return home.resolve("expected.db");
+  }
+
+  private JsonObject expected() throws IOException {
+    return new JsonObject(Files.readString(home.resolve("expected.json")));
+  }
+
+  private void start(StoredCluster cluster, int node, Map<String, String> options) {
+    nodes.put(node, Node.start(cluster.config(node, options), step -> {}));
+  }
+
+  private ControlPlane control(int node) {
+    return Objects.requireNonNull(nodes.get(node)).control();
+  }
+
+  private StatusReply status(int node) {
+    return control(node).answer(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+  }
+}
