@@ -40,7 +40,7 @@ class ReleasedSurfaceCampaign {
     command.add(SourceTree.absolute(Path.of(RELEASES, "steps.txt")).toString());
     command.add(SourceTree.absolute(Path.of("scripts/marmot")).toString());
     command.add(directory.toString());
-    Ports.next(10).forEach(port -> command.add(port.toString()));
+    Ports.next(18).forEach(port -> command.add(port.toString()));
     Path log = directory.resolve("probe.log");
     Process probe =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
@@ -69,6 +69,19 @@ class ReleasedSurfaceCampaign {
     assertThat(released.stream().filter(fact -> !offered.contains(fact)))
         .as("gone since %s", snapshot)
         .isEmpty();
+  }
+
+  /** Some metrics exist only with an option, which a step must then set. */
+  @Test
+  void everyDocumentedMetric_isProbed() {
+    List<String> documented =
+        Pattern.compile("(?m)^\\| `(marmot_\\w+)` \\| (\\w+) ")
+            .matcher(SourceTree.read(Path.of("docs/reference/metrics.md")))
+            .results()
+            .map(row -> "metric " + row.group(1) + " is a " + row.group(2))
+            .toList();
+
+    assertThat(documented).isNotEmpty().filteredOn(fact -> !offered.contains(fact)).isEmpty();
   }
 
   /** Otherwise the next release's snapshot would miss their output. */

@@ -29,7 +29,7 @@ record ObservedSurface(
   private static final Pattern TYPE = Pattern.compile("(?m)^# TYPE (marmot_\\w+) (\\w+)$");
 
   /** Labels whose values are a fixed set, which dashboards select by. */
-  private static final Set<String> ENUMERATED = Set.of("reason", "step", "option");
+  private static final Set<String> ENUMERATED = Set.of("reason", "step", "option", "outcome");
 
   void run(String step) throws Exception {
     String rest = step.substring(step.indexOf(' ') + 1);
@@ -39,6 +39,7 @@ record ObservedSurface(
       case "wrong" -> record(step, program.run(ProbeCluster.VARIABLES, cluster.words(rest)));
       case "process" -> process(rest);
       case "GET", "POST" -> request(step);
+      case "proxy" -> proxy(rest);
       case "metrics" -> metrics(rest);
       case "start" -> cluster.start(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
       case "sql" -> cluster.sql(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
@@ -99,6 +100,21 @@ record ObservedSurface(
     facts.add(step + " => " + answer.statusCode() + " " + type.replace("problem+", ""));
     if (!step.contains("openapi") && (type.endsWith("json") || type.endsWith("event-stream"))) {
       JsonShape.add(step + " => body", body, facts);
+    }
+  }
+
+  /** What the proxy adds to a response; the body is the application's. */
+  private void proxy(String request) throws IOException, InterruptedException {
+    List<String> words = new ArrayList<>(List.of(request.split(" ", -1)));
+    HttpResponse<Void> answer =
+        cluster.send(
+            words.remove(0), words.remove(0), words, HttpResponse.BodyHandlers.discarding());
+    String prefix = "proxy " + request + " => ";
+    facts.add(prefix + answer.statusCode());
+    for (String header : List.of("Marmot-Position", "Marmot-Outcome", "Set-Cookie")) {
+      for (String value : answer.headers().allValues(header)) {
+        facts.add(prefix + header + ": " + value.split(";", -1)[0].replaceAll("\\d+", "N"));
+      }
     }
   }
 

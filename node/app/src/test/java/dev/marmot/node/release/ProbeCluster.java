@@ -51,10 +51,13 @@ final class ProbeCluster implements AutoCloseable {
 
   /** Starts a node, with those groups of options that the release knows; bars separate them. */
   void start(int id, String groups) throws IOException, SQLException {
-    Files.createDirectories(directory.resolve("n" + id));
-    sql(id, "CREATE TABLE notes(id INTEGER PRIMARY KEY, body TEXT, stars INTEGER)");
-    String line = "run --node-id $id --db-path $dir/n$id/app.db --bind-pane $pane$id --shards 2";
-    StringBuilder all = new StringBuilder(line + " --bind $raft$id");
+    StringBuilder all =
+        new StringBuilder("run --node-id $id --bind-pane $pane$id --shards 2 --bind $raft$id");
+    if (!groups.contains("--witness")) {
+      Files.createDirectories(directory.resolve("n" + id));
+      sql(id, "CREATE TABLE notes(id INTEGER PRIMARY KEY, body TEXT, stars INTEGER)");
+      all.append(" --db-path $dir/n$id/app.db");
+    }
     for (String group : groups.split(" \\| ", -1)) {
       if (program.knows(words("run " + group))) {
         all.append(' ').append(group);

@@ -22,7 +22,7 @@ import java.util.zip.ZipOutputStream;
 public final class ReleaseProbe {
   private ReleaseProbe() {}
 
-  /** Arguments: the steps, the launcher, an empty directory for work and results, ten ports. */
+  /** Arguments: the steps, the launcher, an empty directory for work and results, 18 ports. */
   public static void main(String[] args) throws Exception {
     Path directory = Path.of(args[2]).toAbsolutePath();
     List<Integer> ports = Stream.of(args).skip(3).map(Integer::valueOf).toList();
@@ -36,6 +36,10 @@ public final class ReleaseProbe {
         if (step.startsWith("keep ")) {
           String[] words = step.split(" ", -1);
           keep(directory.resolve(words[1]), words[2], files);
+        } else if (step.startsWith("needs ")) {
+          if (!program.knows(cluster.words(step.substring("needs ".length())))) {
+            break;
+          }
         } else if (!step.isBlank() && !step.startsWith("#")) {
           System.out.println(LocalTime.now(ZoneOffset.UTC) + " " + step);
           observed.run(step);
