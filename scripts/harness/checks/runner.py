@@ -14,6 +14,9 @@ LINT, CI, EXTENDED, CAMPAIGNS = TIERS = ("lint", "ci", "extended", "campaigns")
 HUNG_FACTOR = 4
 DOWNLOAD_ALLOWANCE_SECONDS = 300
 CLEANUP_SECONDS = 30
+# The exit code of a check that cannot run in this copy of the project, as in Automake.
+SKIP_CODE = 77
+PASSED, SKIPPED = "passed", "SKIPPED"
 
 
 @dataclass(frozen=True)
@@ -41,18 +44,20 @@ class Check:
 
 @dataclass(frozen=True)
 class Result:
-    """The outcome of one run. `failure` is None if it passed."""
+    """The outcome of one run."""
 
     name: str
     run: Run
     install_seconds: float
     seconds: float
-    failure: str | None
+    verdict: str
+
+    @property
+    def failed(self) -> bool:
+        return self.verdict not in (PASSED, SKIPPED)
 
     def __str__(self) -> str:
-        verdict = "passed, OVER BUDGET" if self.seconds > self.run.budget else "passed"
-        if self.failure:
-            verdict = f"FAILED ({self.failure})"
+        verdict = self.verdict + (", OVER BUDGET" if self.seconds > self.run.budget else "")
         return (f"{self.name:<14}{clock(self.seconds):>6} of {clock(self.run.budget):>5}  {verdict}"
                 f"  {self.run.arguments}").rstrip()
 
@@ -66,17 +71,18 @@ def run_all(runs: Sequence[tuple[Check, Run]]) -> bool:
     """Prints a summary, and returns whether all passed. Only a failed linter keeps later tiers from running."""
     results: list[Result] = []
     for check, run in runs:
-        if run.tier != LINT and any(result.failure for result in results if result.run.tier == LINT):
+        if run.tier != LINT and any(result.failed for result in results if result.run.tier == LINT):
             break
         print(f"\n=== scripts/check {check.name} {run.arguments}".rstrip(), flush=True)
         results.append(_run(check, run))
         print(f"=== {results[-1]}", flush=True)
-    failed = sum(result.failure is not None for result in results)
+    passed = sum(result.verdict == PASSED for result in results)
+    failed = sum(result.failed for result in results)
     print("\n=== summary", *results, sep="\n")
     print(f"{clock(sum(result.seconds for result in results))}"
           f" of {clock(sum(result.run.budget for result in results))} in all,"
           f" and {clock(sum(result.install_seconds for result in results))} to install packages")
-    print(f"checks: {len(results) - failed} passed, {failed} failed, {len(runs) - len(results)} skipped")
+    print(f"checks: {passed} passed, {failed} failed, {len(runs) - passed - failed} skipped")
     return not failed
 
 
@@ -86,20 +92,21 @@ def _run(check: Check, run: Run) -> Result:
         environment = install(check.packages)
     except (RuntimeError, OSError) as e:
         print(e, flush=True)
-        return Result(check.name, run, time.monotonic() - begun, 0, "cannot install its packages")
+        return Result(check.name, run, time.monotonic() - begun, 0, "FAILED (cannot install its packages)")
     ready = time.monotonic()
-    failure = _execute(check.command_line(run.arguments), environment,
+    verdict = _execute(check.command_line(run.arguments), environment,
                        HUNG_FACTOR * run.budget + DOWNLOAD_ALLOWANCE_SECONDS)
-    return Result(check.name, run, ready - begun, time.monotonic() - ready, failure)
+    return Result(check.name, run, ready - begun, time.monotonic() - ready, verdict)
 
 
-def _execute(command: list[str], environment: dict[str, str], limit: int) -> str | None:
-    """Returns why the command failed. Its process group does not outlive it, so the next check finds free ports."""
+def _execute(command: list[str], environment: dict[str, str], limit: int) -> str:
+    """Returns the verdict. The command's process group does not outlive it, so the next check finds free ports."""
     with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, start_new_session=True) as process:
         try:
-            return f"exit code {process.returncode}" if process.wait(limit) else None
+            code = process.wait(limit)
+            return {0: PASSED, SKIP_CODE: SKIPPED}.get(code, f"FAILED (exit code {code})")
         except subprocess.TimeoutExpired:
-            return f"hung, stopped after {clock(limit)}"
+            return f"FAILED (hung, stopped after {clock(limit)})"
         finally:
             for stop in (signal.SIGTERM, signal.SIGKILL):
                 with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):

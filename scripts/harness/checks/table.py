@@ -5,7 +5,7 @@ by the check itself. Both take their versions from pins.py.
 """
 from .. import pins
 from .packages import Debian, Java25, Pip, program
-from .runner import CAMPAIGNS, CI, EXTENDED, LINT, Check, Run
+from .runner import CAMPAIGNS, CI, EXTENDED, LINT, SKIP_CODE, Check, Run
 
 BUILD = [program("javac", "openjdk-17-jdk-headless"), program("mvn", "maven")]
 CLUSTER = [*BUILD, program("sqlite3"), program("cc", "build-essential"), program("git"), program("curl")]
@@ -19,6 +19,8 @@ RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("rub
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
+NEEDS_HISTORY = ("git cat-file -e '1ab7b357^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
+                 f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
 PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
 
 
@@ -87,7 +89,7 @@ CHECKS = (
           harness("keys.main"), [*CLUSTER, *TOOLCHAINS, SQLITE_HEADERS],
           [Run(CI, 45, "bootstrap overrun"), Run(CAMPAIGNS, 900)]),
     Check("upgrade", "upgrades from the earlier releases, which it builds from the Git history",
-          harness("upgrading.main"), [*CLUSTER, program("zstd")],
+          NEEDS_HISTORY + harness("upgrading.main"), [*CLUSTER, program("zstd")],
           [Run(CI, 150, "1ab7b357"), Run(EXTENDED, 240, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("attack", "both ports of a cluster refuse strangers while applications write",
           harness("attacking.main"), [*CLUSTER, program("openssl")],

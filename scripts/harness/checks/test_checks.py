@@ -48,6 +48,9 @@ class CommandLine(unittest.TestCase):
         rows = "row('a', 'true'), row('b', 'false', LINT), row('c', 'true', LINT)"
         self.expect(check(rows, "--tier=ci", "--tier=lint"), 1, "1 passed, 1 failed, 1 skipped")
 
+    def test_check_that_cannot_run_does_not_count_as_passed(self):
+        self.expect(check("row('a', 'exit 77')", "--tier=ci"), 0, "0 passed, 0 failed, 1 skipped")
+
     def test_overrun_is_reported_and_passes(self):
         self.expect(check("row('a', 'true')", "--tier=ci"), 0, "passed, OVER BUDGET")
 
