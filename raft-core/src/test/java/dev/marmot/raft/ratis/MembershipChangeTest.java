@@ -23,7 +23,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -166,7 +165,6 @@ final class MembershipChangeTest {
   }
 
   @Test
-  @Tag("slow")
   void lostDirectory_comesBackAsNewcomer_overPurgedLogs_listenersDoNotCount() throws IOException {
     cluster.retain(2, 1L << 30);
     cluster.start(1, 2, 3);

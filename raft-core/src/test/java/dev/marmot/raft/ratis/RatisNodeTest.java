@@ -25,7 +25,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -247,7 +246,6 @@ final class RatisNodeTest {
   }
 
   @Test
-  @Tag("slow")
   void seventeenLogs_leadersSpreadAfterStart() throws IOException {
     cluster.close();
     cluster = new TestCluster(directory, 16);

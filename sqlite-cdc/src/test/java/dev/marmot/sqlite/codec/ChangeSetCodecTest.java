@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ChangeSetCodecTest {
@@ -52,7 +51,6 @@ final class ChangeSetCodecTest {
 
   /** Nodes of all versions must pass over the same change sets, and read the others alike. */
   @Test
-  @Tag("slow")
   void decode_ofChangedBytes_agreesWithTheGeneratedCode() {
     int read = 0;
     for (long seed = 0; seed < 20_000; seed++) {

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -124,7 +123,6 @@ class InitialContentTest {
 
   /** Every row is in the content or in the change log, none in both. */
   @Test
-  @Tag("slow")
   void whileTheApplicationWrites_nothingLiesBetweenContentAndChanges() throws Exception {
     Path file = file("app.db", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
     open(file).close(); // an open store would refill the change log that each round empties

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,7 +111,6 @@ class ApplicationLocksTest {
   }
 
   @Test
-  @Tag("slow")
   void longTransaction_isReadBeforeTheLockIsTaken() throws Exception {
     try (Replica a = Replica.open(directory, 1, TABLE)) {
       a.run("BEGIN IMMEDIATE", FILL);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -120,7 +119,6 @@ final class ValueCasesTest {
   }
 
   @Test
-  @Tag("slow")
   void oddNames_wideTables_andManyTables() throws SQLException {
     String[] schema = new String[204];
     schema[0] =

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +23,6 @@ class WideTableTest {
   @TempDir Path directory;
 
   @Test
-  @Tag("slow")
   void widestTable_replicates_andIsExamined() throws SQLException {
     try (Pair pair = new Pair(directory, WIDE)) {
       pair.write(

@@ -31,7 +31,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -111,7 +110,6 @@ class CoreTasksTest {
   }
 
   @Test
-  @Tag("slow")
   void threeTasks() throws Exception {
     founders = LocalPorts.choose(3).bootstrap(3);
     filesThatDiffer_areMerged();

@@ -54,7 +54,6 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -256,7 +255,6 @@ final class FeedTest {
   }
 
   @Test
-  @Tag("slow")
   void browser_goesOnWhereItWas_butNotInAnotherHistory() throws Exception {
     long seen = write("INSERT INTO line VALUES('seen')");
     long next = write("INSERT INTO line VALUES('next')");
@@ -332,7 +330,6 @@ final class FeedTest {
   }
 
   @Test
-  @Tag("slow")
   void sinkThatIsAway_holdsNothingBack_andIsToldToBeginAgain() throws Exception {
     QueueSinks.AWAY.set(true);
     long first = position();

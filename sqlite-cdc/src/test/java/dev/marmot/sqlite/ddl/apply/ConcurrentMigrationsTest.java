@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,7 +35,6 @@ class ConcurrentMigrationsTest {
   @TempDir private Path directory;
 
   @Test
-  @Tag("slow")
   void filesEndWithTheSchemaOfTheOrder_andKeepTheirRows() throws Exception {
     String[] range = System.getProperty("seeds", "0-40").split("-", -1);
     String one = System.getProperty("seed");

@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +38,6 @@ class LateIndexTest {
         "CREATE TABLE t(id TEXT PRIMARY KEY, a TEXT UNIQUE ON CONFLICT REPLACE, b INT NOT NULL)",
         "CREATE TABLE t(id INT, a TEXT, b INT, rowid, _rowid_, oid, PRIMARY KEY(id, a))"
       })
-  @Tag("slow")
   void indexesOfAllKinds_haveAllEntries(String table) throws Exception {
     try (ConvertedFile file = new ConvertedFile(directory, table)) {
       file.execute(ROWS);
