@@ -384,6 +384,10 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
+            <environmentVariables>
+              <!-- As the launcher does: without a locale, Java can only name files in ASCII. -->
+              <LC_ALL>C.UTF-8</LC_ALL>
+            </environmentVariables>
             <forkCount>2</forkCount>
             <groups>${test.tags}</groups>
             <!-- The longest classes have late names, and should begin early. -->
