@@ -66,6 +66,8 @@ class DiskFullTest {
         assertThat(full.shortage().orElseThrow()).contains("is full").contains("free space in");
         propose(cluster, ByteString.copyFromUtf8("meanwhile " + round));
         proposed.add("meanwhile " + round);
+        // Uses a preallocated page, so closing this segment frees less than the next one needs.
+        propose(cluster, ByteString.copyFrom(new byte[4096]));
         assertThat(cluster.failures).isEmpty();
 
         disk.free();
