@@ -19,7 +19,8 @@ git clone -q "file://$work/origin.git" "$work/clone"
 
 # The same sources give the same jar, also in another directory.
 mvn -B -q package -DskipTests
-cmp node/target/marmot.jar "$work/clone/node/target/marmot.jar" || fail "the jar is not reproducible"
+cmp node/target/marmot.jar "$work/clone/node/target/marmot.jar" ||
+  fail "the jar is not reproducible; if another JDK has built this checkout, run mvn clean first"
 mv "$work"/clone/node/target/marmot{-*.tar.gz,_*.deb} "$work"
 rm -rf "$work/clone"
 deb=$(ls "$work"/marmot_*.deb)
