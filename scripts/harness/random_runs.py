@@ -1,4 +1,4 @@
-"""The long runs of those Java tests that draw their own cases: scripts/simulate and scripts/properties.
+"""The long runs of those Java tests that draw their own cases: scripts/simulate and scripts/check properties.
 
 A case that failed is run again by its seed. Maven builds and runs the tests, so that they fit the sources.
 """
@@ -81,7 +81,7 @@ The options from --protocol on run a narrower simulation instead.""")
 
 
 def properties():
-    """scripts/properties."""
+    """scripts/check properties."""
     made = _parser("properties", """\
 Runs random statements on random schemas: with hooks against a plain SQLite, and on two replicas. Prints
 for each failure its seed and a shrunk schema with its statements.

@@ -1,4 +1,4 @@
-"""The options that torture and check-starts share."""
+"""The options that torture and check starts share."""
 import random
 import sys
 

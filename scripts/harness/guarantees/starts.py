@@ -13,8 +13,8 @@ from .options import parse, parser
 
 
 def options():
-    """Those of scripts/check-starts."""
-    made = parser("check-starts", """\
+    """Those of scripts/check starts."""
+    made = parser("check starts", """\
 Starts new clusters, cuts the power of one node to all of them during the first elections, and checks
 that all members come back and replicate.
 
@@ -62,7 +62,7 @@ def trouble(nodes):
 
 
 def main():
-    """scripts/check-starts."""
+    """scripts/check starts."""
     chosen = parse(options())
     print(f"seed {chosen.seed}, {chosen.count} first starts of {chosen.nodes} nodes", flush=True)
     with command.folder(chosen.dir, "check") as home:

@@ -24,7 +24,7 @@ import javax.crypto.Mac;
 /**
  * Wraps a file key for an {@code ssh-ed25519} recipient as the program age does: X25519 with the
  * converted key, then a second multiplication that binds the result to the SSH key. The primitives
- * are the JDK's; scripts/check-stores compares both directions with age. Immutable.
+ * are the JDK's; scripts/check stores compares both directions with age. Immutable.
  */
 final class Ed25519Wrapping {
   private static final int BYTES = 32;
