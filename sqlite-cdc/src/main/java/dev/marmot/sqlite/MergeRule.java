@@ -60,6 +60,12 @@ public enum MergeRule {
   MERGE_BY_VALUE,
   /** An origin that cannot apply its own patch would differ from the others for good. */
   UNKNOWN_GOES_WHOLE,
+  /** An update of a row that Marmot also resends would revive it after a concurrent delete. */
+  RESEND_KEEPS_UPDATE,
+  /** A schema statement would make the pending updates of all other tables travel whole. */
+  UNALTERED_TABLES_MERGE,
+  /** One renumbered row would make all pending updates of its node travel whole. */
+  RENUMBERING_SPARES_OTHERS,
   /** Pending rows would overwrite what a snapshot brings. */
   INSTALL_REBASES,
   /** A snapshot could not apply patches under the keys that are pending at its donor. */

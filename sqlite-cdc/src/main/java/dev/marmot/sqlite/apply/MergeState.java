@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
@@ -48,6 +49,7 @@ public final class MergeState {
   private AppliedRows rows = new AppliedRows();
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
+  private final Set<Long> invalid = new HashSet<>();
   private boolean invalidates;
 
   MergeState(
@@ -72,13 +74,14 @@ public final class MergeState {
 
   /**
    * @param newest row of the change log; empty in a schema change, which may have logged rows
-   *     itself
+   *     itself, and under a schema that is not captured yet
    */
   void begin(OptionalLong newest) throws SQLException {
     policy(committed);
     rows = new AppliedRows();
     lost.clear();
     rebased.clear();
+    invalid.clear();
     invalidates = false;
     if (newest.isEmpty()) {
       rows.addUnknownRows();
@@ -126,9 +129,9 @@ public final class MergeState {
     return Optional.ofNullable(images).map(it -> it.remembered(view()));
   }
 
-  /** Whether what is remembered of the pending rows still holds. */
-  boolean isValid() {
-    return !invalidates;
+  /** Whether what is remembered of a pending row still holds. */
+  boolean isValid(long keyHash) {
+    return !invalidates && !invalid.contains(keyHash);
   }
 
   DeclaredForeignKeys foreignKeys() throws SQLException {
@@ -166,6 +169,13 @@ public final class MergeState {
     invalidates = true;
   }
 
+  /** The same for one key. */
+  void invalidate(long keyHash) {
+    invalid.add(keyHash);
+    rows.addUnknown(keyHash);
+    invalidates |= !options.keeps(MergeRule.RENUMBERING_SPARES_OTHERS);
+  }
+
   void foreignWrite() {
     if (images != null) {
       images.foreignWrite();
@@ -200,7 +210,7 @@ public final class MergeState {
           committed = policy;
           if (images != null) {
             images.committed(
-                new BeforeImages.Commit(state, policy, rows, lost, rebased, invalidates));
+                new BeforeImages.Commit(state, policy, rows, lost, rebased, invalid, invalidates));
           }
           return true;
         };

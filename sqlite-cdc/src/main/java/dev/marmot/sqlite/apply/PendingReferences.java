@@ -42,7 +42,6 @@ public final class PendingReferences {
   public PendingReferences(WriteSide side, List<RowMove> moves) {
     this.side = side;
     for (RowMove move : moves) {
-      side.merging().invalidate();
       moved
           .computeIfAbsent(Sql.fold(move.table()), table -> new HashMap<>())
           .put(move.from(), move.to());
@@ -59,6 +58,7 @@ public final class PendingReferences {
       TableWriter table = isConcerned(schema) ? side.tables().named(schema.name()) : null;
       if (table != null && !table.references().names().isEmpty()) {
         for (List<SqliteValue> key : pending(schema)) {
+          invalidate(side, table, key); // a version in flight may hold the old key
           follow(table, key, changing);
         }
       }
@@ -168,12 +168,17 @@ public final class PendingReferences {
       WriteSide side, TableWriter table, List<SqliteValue> from, List<SqliteValue> to)
       throws SQLException {
     side.triggers().suspend(table.schema());
-    side.merging().invalidate();
+    invalidate(side, table, from);
+    invalidate(side, table, to);
     table.move(from, to);
     byte[] old = table.rowKey(from).canonical();
     byte[] now = table.rowKey(to).canonical();
     side.pending().move(table.schema().id(), old, now);
     ChangeLog.moveHeldBack(side.connection(), table.schema().id(), old, now);
+  }
+
+  private static void invalidate(WriteSide side, TableWriter table, List<SqliteValue> key) {
+    side.merging().invalidate(keyOnly(table, key).keyHash());
   }
 
   private boolean isConcerned(TableSchema table) {

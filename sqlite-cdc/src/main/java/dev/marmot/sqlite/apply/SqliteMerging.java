@@ -101,8 +101,8 @@ final class SqliteMerging implements MergeTarget {
     return rows.isEmpty() ? Optional.empty() : in.open().get(READ, () -> question.to(rows.get()));
   }
 
-  private <T> Optional<T> recall(Question<T> question) {
-    return state.isValid() ? ask(question) : Optional.empty();
+  private <T> Optional<T> recall(ReplicaRow row, Question<T> question) {
+    return state.isValid(row.image().keyHash()) ? ask(question) : Optional.empty();
   }
 
   @Override
@@ -128,7 +128,7 @@ final class SqliteMerging implements MergeTarget {
   }
 
   private Optional<RowImage> inMemory(ReplicaRow row, long maxSeq) {
-    return isUntouched(row) ? recall(rows -> rows.at(row.image(), maxSeq)) : Optional.empty();
+    return isUntouched(row) ? recall(row, rows -> rows.at(row.image(), maxSeq)) : Optional.empty();
   }
 
   @Override
@@ -142,7 +142,9 @@ final class SqliteMerging implements MergeTarget {
     if (kept.isEmpty()) {
       return inMemory(row, Math.max(applied, maxSeq));
     }
-    return maxSeq <= applied ? kept : recall(rows -> rows.advance(kept.get(), applied, maxSeq));
+    return maxSeq <= applied
+        ? kept
+        : recall(row, rows -> rows.advance(kept.get(), applied, maxSeq));
   }
 
   @Override
@@ -166,7 +168,7 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean remembersSent(ReplicaRow row) {
     return !hasLostLocalWrites(row)
-        && recall(rows -> Optional.of(rows.hasSent(row.image(), covered))).orElse(false);
+        && recall(row, rows -> Optional.of(rows.hasSent(row.image(), covered))).orElse(false);
   }
 
   @Override
@@ -174,8 +176,8 @@ final class SqliteMerging implements MergeTarget {
     if (hasLostLocalWrites(row)) {
       return false;
     }
-    return recall(rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false)
-        || recall(rows -> rows.inserts(row.image(), covered, existed))
+    return recall(row, rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false)
+        || recall(row, rows -> rows.inserts(row.image(), covered, existed))
             .orElseGet(() -> hasInserts(row));
   }
 
@@ -218,7 +220,7 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean beginRebase(ReplicaRow row) {
     if (!hasLostLocalWrites(row)
-        && recall(rows -> Optional.of(rows.sendsWhole(row.image(), covered))).orElse(false)) {
+        && recall(row, rows -> Optional.of(rows.sendsWhole(row.image(), covered))).orElse(false)) {
       return false;
     }
     state.rebased().add(row.image().keyHash());
@@ -292,8 +294,10 @@ final class SqliteMerging implements MergeTarget {
 
   private Remembered remember(TableWriter table) {
     Map<RowKey, RowImage> rows = new HashMap<>();
-    for (RowImage row : recall(all -> Optional.of(all.all(covered))).orElse(Map.of()).values()) {
-      if (!row.tombstone() && row.table().equals(table.schema().name())) {
+    for (RowImage row : ask(all -> Optional.of(all.all(covered))).orElse(Map.of()).values()) {
+      if (!row.tombstone()
+          && state.isValid(row.keyHash())
+          && row.table().equals(table.schema().name())) {
         rows.put(table.rowKey(row.key()), row);
       }
     }

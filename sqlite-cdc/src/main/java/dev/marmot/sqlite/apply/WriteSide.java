@@ -268,7 +268,9 @@ public final class WriteSide implements AutoCloseable {
       throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
-    merging.begin(migration == null ? OptionalLong.of(newest) : OptionalLong.empty());
+    // A schema that is not captured yet lacks the identities of renamed tables and columns.
+    merging.begin(
+        migration == null && tracker.isKnown() ? OptionalLong.of(newest) : OptionalLong.empty());
     again.begin();
     guard.begin();
     settled.settle(newest);

@@ -213,7 +213,8 @@ public final class BeforeImages {
    *
    * @param lost keys whose pending writes it has discarded
    * @param rebased pending keys into whose rows it has merged; a capture may have run meanwhile
-   * @param invalidates whether it has changed pending rows or their keys in other ways
+   * @param invalid keys that it has renumbered, or whose references it may have renumbered
+   * @param invalidates whether it has changed any pending rows or their keys in other ways
    */
   public record Commit(
       ReplicaState state,
@@ -221,6 +222,7 @@ public final class BeforeImages {
       AppliedRows rows,
       Set<Long> lost,
       Set<Long> rebased,
+      Set<Long> invalid,
       boolean invalidates) {}
 
   /** Call after the commit; under the lock since before it, unless it has changed no row. */
@@ -231,6 +233,7 @@ public final class BeforeImages {
           versions.applied(ownSeq);
           commit.lost().forEach(versions::forget);
           commit.rebased().forEach(versions::rebased);
+          versions.restart(commit.invalid());
           pinned.override(commit.rows(), ownSeq);
           if (commit.invalidates()) {
             restart();

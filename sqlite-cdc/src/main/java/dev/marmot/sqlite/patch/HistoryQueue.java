@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.KeyHashMap;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,23 @@ final class HistoryQueue {
   void moveToEnd(KeyHistory history) {
     unlink(history);
     link(history);
+  }
+
+  /** Returns the bytes of the key's history; 0 if it had none. */
+  long remove(long keyHash) {
+    KeyHistory history = byKey.get(keyHash);
+    if (history == null) {
+      return 0;
+    }
+    expected = null;
+    unlink(history);
+    byKey.remove(keyHash, history);
+    return history.bytes();
+  }
+
+  /** Restores the order after histories were added for older change log rows. */
+  void sort() {
+    stream().sorted(Comparator.comparingLong(KeyHistory::newest)).toList().forEach(this::moveToEnd);
   }
 
   /** Removes those whose newest change log row is not behind this one; returns their bytes. */

@@ -113,6 +113,11 @@ final class KeyHistory {
     return newest;
   }
 
+  /** Whether the newest write, apart from resends, is a delete. */
+  boolean isDeleted() {
+    return deleted;
+  }
+
   /** The next change log row of the key. */
   void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {
     if (effect == ChangeLog.Effect.LOST) {

@@ -8,6 +8,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ final class PendingVersions {
 
   /** Keys that are pending up to this change log row may have no history. */
   private long untrackedUpTo;
+
+  /** While the log is read a second time, the row at which the first reading had ended; else 0. */
+  private long rereadUpTo;
 
   /** Where before-images come from. */
   interface Source {
@@ -91,6 +95,16 @@ final class PendingVersions {
     bytes = 0;
     scanned = applied;
     untrackedUpTo = 0;
+    rereadUpTo = 0;
+  }
+
+  /** The same for some keys; the next scan finds what the log says of them now. */
+  void restart(Set<Long> keyHashes) {
+    for (long keyHash : keyHashes) {
+      bytes -= keys.remove(keyHash);
+      rereadUpTo = Math.max(rereadUpTo, scanned);
+      scanned = applied;
+    }
   }
 
   /** Reads the log up to its newest row. */
@@ -118,6 +132,10 @@ final class PendingVersions {
           });
     }
     scanned = Math.max(scanned, newest);
+    if (rereadUpTo > 0 && scanned >= rereadUpTo) {
+      keys.sort();
+      rereadUpTo = 0;
+    }
   }
 
   private record Write(
@@ -125,6 +143,9 @@ final class PendingVersions {
 
   private void note(RowImage key, Write write, Source source) throws SQLException {
     KeyHistory history = get(write.table(), key.keyHash());
+    if (history != null && write.seq() <= history.newest()) {
+      return; // known from the first reading
+    }
     if (history != null) {
       keys.moveToEnd(history);
       bytes -= history.bytes();
@@ -132,7 +153,7 @@ final class PendingVersions {
       history = begin(key, write, source);
       keys.add(history);
     } else {
-      untrackedUpTo = write.seq();
+      untrackedUpTo = Math.max(untrackedUpTo, write.seq());
       return;
     }
     history.logged(write.seq(), write.cause(), write.effect());
@@ -140,7 +161,9 @@ final class PendingVersions {
   }
 
   private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {
-    if (applied >= untrackedUpTo && source.precedes(write.seq(), write.table())) {
+    if (applied >= untrackedUpTo
+        && write.seq() > rereadUpTo
+        && source.precedes(write.seq(), write.table())) {
       return new KeyHistory(
           write.table(),
           key.keyHash(),
@@ -201,6 +224,9 @@ final class PendingVersions {
   void applied(long maxSeq) {
     applied = maxSeq;
     scanned = Math.max(scanned, maxSeq);
+    if (rereadUpTo > 0) {
+      keys.sort(); // a scan may have failed halfway
+    }
     bytes -= keys.removeUpTo(maxSeq);
   }
 }

@@ -79,7 +79,10 @@ public final class RowEdits {
   }
 
   private RowImage describe(RowImage row, KeyHistory history, long afterSeq) throws SQLException {
-    if (history.resendsAfter(afterSeq)) {
+    boolean resends = history.resendsAfter(afterSeq);
+    if (resends
+        && ((row.tombstone() && !history.isDeleted())
+            || !options.keeps(MergeRule.RESEND_KEEPS_UPDATE))) {
       return row;
     }
     if (row.movable()) {
@@ -88,7 +91,7 @@ public final class RowEdits {
     boolean reinserted =
         history.reinsertsAfter(afterSeq) && options.keeps(MergeRule.REINSERT_IS_INSERT);
     List<RowImage> kept = row.over() ? shadowed.under(row) : List.of();
-    RowImage before = before(row, history, kept, afterSeq);
+    RowImage before = resends ? null : before(row, history, kept, afterSeq);
     if (before == null) {
       return whole(
           row,

@@ -93,22 +93,26 @@ public final class SchemaApplier {
       throws SQLException {
     gate.lock();
     try {
+      boolean[] asKnown = {false};
       T result =
           Waiting.immediately(
               connection,
               what,
               () -> {
                 KnownFile before = gate.known();
-                boolean asKnown = Header.read(connection).equals(before.header());
+                asKnown[0] = Header.read(connection).equals(before.header());
                 T made = action.run();
-                if (asKnown) {
+                if (asKnown[0]) {
                   KnownFile after = change.apply(before).with(Header.read(connection));
                   SchemaMemory.save(connection, after);
                   gate.expect(after);
                 }
                 return made;
               });
-      gate.committed();
+      // Otherwise the capture of the application's change still needs the read snapshot.
+      if (asKnown[0]) {
+        gate.committed();
+      }
       return result;
     } finally {
       gate.unlock();

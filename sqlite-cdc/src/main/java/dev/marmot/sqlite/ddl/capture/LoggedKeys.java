@@ -1,8 +1,10 @@
 package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -40,16 +42,24 @@ record LoggedKeys(TableSchema table, long after) {
     return Statements.number(connection, "SELECT EXISTS(SELECT 1" + where() + ")") != 0;
   }
 
-  /** Logs those up to a row again, as resent. */
-  void resend(Connection connection, long upTo) throws SQLException {
-    Statements.execute(
-        connection,
-        "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %5$s,%2$d,* FROM (SELECT DISTINCT %1$s%3$s AND seq<=%4$d)"
-            .formatted(
-                ChangeLog.keyColumns(connection),
-                HookSql.RESENT + table.id(),
-                where(),
-                upTo,
-                HookSql.MARK));
+  /**
+   * Logs those up to a row again, as resent.
+   *
+   * @param asUpdates logs the keys that the application wrote as updates instead. Capture then
+   *     compares each row with the version that it sent last, and sends only the difference
+   */
+  void resend(Connection connection, long upTo, boolean asUpdates) throws SQLException {
+    long resent = HookSql.RESENT + table.id();
+    String cause =
+        asUpdates
+            ? "iif(min(tbl)<%d,%d,%d)".formatted(HookSql.RESENT, table.id(), resent)
+            : Long.toString(resent);
+    try (Query insert =
+        new Query(
+            connection,
+            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %5$s,%2$s,%1$s%3$s AND seq<=%4$d GROUP BY %1$s ORDER BY min(seq)"
+                .formatted(ChangeLog.keyColumns(connection), cause, where(), upTo, HookSql.MARK))) {
+      StandbyTrigger.bypass(connection, insert::update);
+    }
   }
 }

@@ -67,6 +67,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private volatile boolean adopting;
   private volatile @Nullable Quiet quiet;
   private @Nullable WriteTurn turn;
+  private volatile Predicate<String> merges = table -> false;
 
   /** As they were when the schema was last seen to be the known one. */
   private @Nullable TableDefinitions definitions;
@@ -348,7 +349,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
                   () ->
                       Header.read(connection).equals(file.header())
                           ? Optional.of(
-                              new SchemaAdoption(connection, options, file, differing)
+                              new SchemaAdoption(connection, options, file, differing, merges)
                                   .write(known, memory.seqFloor(), random::nextLong))
                           : Optional.empty());
       if (adopted.isEmpty()) {
@@ -377,6 +378,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   /** Has the log, and the before-images of its rows, read before the read snapshot moves on. */
   public void protect(WalRowids wal, BeforeImages images) {
+    merges = table -> images.isActive() && images.policy().merges(table);
     pin.supply(images);
     pin.protect(wal);
   }

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
@@ -25,8 +26,10 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Makes a changed schema the known one, and logs the rows that changed with it. Confined to the
@@ -39,9 +42,18 @@ final class SchemaAdoption {
   private final Recognised file;
   private final DifferingKeys differing;
   private final StoreOptions options;
+  private final Predicate<String> merges;
 
+  /**
+   * @param merges whether the updates of a table travel as patches
+   */
   SchemaAdoption(
-      Connection connection, StoreOptions options, Recognised file, DifferingKeys differing) {
+      Connection connection,
+      StoreOptions options,
+      Recognised file,
+      DifferingKeys differing,
+      Predicate<String> merges) {
+    this.merges = merges;
     this.connection = connection;
     this.options = options;
     this.file = file;
@@ -104,11 +116,22 @@ final class SchemaAdoption {
     if (unknown || captured > file.formerSeq()) {
       // They may be on their way with values that the former state does not show.
       new LoggedKeys(table.table(), file.formerSeq())
-          .resend(connection, unknown ? file.newestSeq() : captured);
+          .resend(
+              connection,
+              unknown ? file.newestSeq() : captured,
+              !unknown && keepsBeforeImages(table, known));
     }
     if (unknown && options.keeps(SchemaRule.UNCERTAIN_TABLES_ARE_COMPARED)) {
       UncertainTable.note(connection, table.id(), ids.getAsLong());
     }
+  }
+
+  private boolean keepsBeforeImages(Recognised.Table table, KnownFile known) {
+    return table.former() == table.table().id()
+        && Objects.equals(
+            known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
+        && merges.test(table.table().name())
+        && options.keeps(MergeRule.UNALTERED_TABLES_MERGE);
   }
 
   /** Other nodes may get both changes at once, and then convert the values only once. */

@@ -25,6 +25,9 @@ final class Generator {
 
   private static final String EMPTY_FOLDERS = "folder WHERE id NOT IN (SELECT folder FROM project)";
 
+  /** A fault can leave a label under two keys; its token then names no single row. */
+  private static final String LABELS = "(SELECT token FROM label GROUP BY token HAVING count(*)=1)";
+
   private final int node;
   private final Workload workload;
   private final AppConnection file;
@@ -162,6 +165,8 @@ final class Generator {
     String table = any(List.of("project", "task", "task", "note"));
     if (random.nextInt(3) == 0) {
       update(table);
+    } else if (size(LABELS) == 0) {
+      add(Action.INSERT, "INSERT INTO label VALUES('%s', '%s')", value(), newRow());
     } else if (size(EMPTY_FOLDERS) == 0) {
       add(Action.INSERT, "INSERT INTO folder(token) VALUES('%s')", newRow());
     } else if (random.nextInt(FEW_ROWS) + 1 < size(table)) {
@@ -201,7 +206,7 @@ final class Generator {
             + " WHERE task.token='%s' AND label.token='%s'",
         newRow(),
         task,
-        pick("label"));
+        pick(LABELS));
   }
 
   /** The workloads that have contending transactions. */
@@ -261,9 +266,9 @@ final class Generator {
       delete("project");
     } else if (parent == 1 && choice < 4) {
       move(choice == 2 ? "task" : "note", "project", pick("project"));
-    } else if (choice < 2) {
+    } else if (choice < 2 && size(LABELS) > 0) {
       // By its key, so that the second of two renames finds no row, as in an application.
-      String label = pick("label");
+      String label = pick(LABELS);
       rows.addAll(file.column("SELECT token FROM link"));
       add(
           Action.CHANGE_KEY,

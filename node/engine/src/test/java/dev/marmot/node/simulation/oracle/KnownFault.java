@@ -28,12 +28,17 @@ public enum KnownFault {
     }
   },
 
-  /** A schema statement or VACUUM resends its node's pending rows of all tables, as new writes. */
-  SCHEMA_STATEMENT_RESENDS_ROWS {
+  /**
+   * After a schema statement or VACUUM that it did not watch, Marmot resends rows of all tables.
+   */
+  UNWATCHED_SCHEMA_STATEMENT_RESENDS_ROWS {
     @Override
     boolean explains(Finding finding, Round round) {
       return finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER, Kind.EXTRA_ROW)
-          && round.writers(finding.row()).anyMatch(round::changedSchema);
+          && round
+              .changedSchemaUnwatched()
+              .flatMap(round::of)
+              .anyMatch(it -> it.names(finding.row()) || it.token().equals(finding.row()));
     }
   },
 
@@ -46,20 +51,21 @@ public enum KnownFault {
     }
   },
 
-  /** When one row is renumbered, its node drops the before-images of all tables. */
-  RENUMBERING_DROPS_BEFORE_IMAGES {
+  /** A renumbered row loses its own before-image, so its next update can count as an insert. */
+  RENUMBERED_ROW_IS_SENT_WHOLE {
     @Override
     boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER, Kind.EXTRA_ROW)
-          && round
-              .writers(finding.row())
-              .boxed()
-              .flatMap(round::of)
+      // A row that is revived in this way overwrites the new row that has got its key.
+      boolean overwritten =
+          finding.is(Kind.REMOVED_ROW) && finding.detail().contains("[OVERWRITTEN]");
+      return (overwritten || finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.EXTRA_ROW))
+          && round.commits.stream()
               .anyMatch(
                   it ->
                       it.inserts()
-                          && Set.of(Workload.KEYLESS, Workload.BULK_INSERTS)
-                              .contains(it.workload()));
+                          && Set.of(Workload.KEYLESS, Workload.BULK_INSERTS).contains(it.workload())
+                          && (finding.row().isEmpty()
+                              || it.values().contains(Commit.batch(finding.row()))));
     }
   },
 

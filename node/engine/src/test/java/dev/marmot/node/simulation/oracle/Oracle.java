@@ -179,8 +179,11 @@ final class Oracle {
       String table, String row, @Nullable Map<String, String> expected, List<Finding> findings) {
     Map<String, String> found = actual.rows(table).get(row);
     if (found == null) {
-      Kind kind = entries(row).findAny().isPresent() ? Kind.REMOVED_ROW : Kind.MISSING_ROW;
-      findings.add(new Finding(kind, table, row, "a plain file has " + expected));
+      List<Conflict.Reason> reasons =
+          entries(row).map(LoggedRow::reason).distinct().sorted().toList();
+      Kind kind = reasons.isEmpty() ? Kind.MISSING_ROW : Kind.REMOVED_ROW;
+      findings.add(
+          new Finding(kind, table, row, "logged as " + reasons + "; a plain file has " + expected));
     } else if (expected == null) {
       findings.add(new Finding(Kind.EXTRA_ROW, table, row, "a plain file lacks " + found));
     } else {

@@ -69,7 +69,7 @@ public enum Workload {
     double share = random.nextDouble(0.2, 1);
     while (drawn.stream().allMatch(it -> it.tables().isEmpty())) {
       Stream.of(values())
-          .filter(it -> random.nextDouble() < (it == LARGE_TRANSACTIONS ? share / 8 : share))
+          .filter(it -> random.nextDouble() < (it == LARGE_TRANSACTIONS ? share / 16 : share))
           .forEach(drawn::add);
     }
     return drawn;

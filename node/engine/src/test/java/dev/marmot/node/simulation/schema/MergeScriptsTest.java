@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +46,7 @@ final class MergeScriptsTest {
       CREATE TABLE vote(id INTEGER PRIMARY KEY, comment INT NOT NULL REFERENCES comment);
       CREATE TABLE draft(id INTEGER PRIMARY KEY, post INT REFERENCES post ON DELETE SET NULL, other INT DEFAULT 2 REFERENCES post ON DELETE SET DEFAULT, slug TEXT REFERENCES post(slug));
       CREATE TABLE link(post INT REFERENCES post, tag INT REFERENCES tag, PRIMARY KEY(post, tag)) WITHOUT ROWID;
+      CREATE TABLE event(what TEXT);
       INSERT INTO user VALUES(1, 'old', 'never', 0, 10, 100), (2, 'old', 'never', 0, 10, 100), (3, 'old', 'never', 0, 10, 100);
       INSERT INTO tag VALUES(1, 'a', '-');
       INSERT INTO post VALUES(1, 'first', 'one'), (2, 'second', 'two');
@@ -151,6 +153,7 @@ final class MergeScriptsTest {
       case "proposes" -> cluster.send(node.id);
       case "applies" -> node.catchUp();
       case "races" -> race(node, cluster.file(node.id), words[2]);
+      case "refuses" -> node.store().refuseWrites(Optional.of("standby"));
       case "stops" -> node.kill();
       case "starts" -> node.start();
       case "lags" -> lagging.add(node.id);
