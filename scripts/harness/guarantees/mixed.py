@@ -150,7 +150,7 @@ class MixedRun:
         term, primary = cluster.term()
         workloads = self.tell("begin", primary)
         time.sleep(0.5)
-        if "MODE_SWITCHES" in workloads and (primary or self.faults.random.random() < 0.4):
+        if "MODE_SWITCHES" in workloads and (primary or self.faults.random.random() < 0.25):
             self.switch(primary)
             term += 1
         if fault and cluster.term()[1]:

@@ -25,6 +25,10 @@ public final class TortureApplications {
   private static final long MOST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
   private final RandomGenerator random;
+
+  /** Separate, so that a seed gives each round the same workloads whatever the timing is. */
+  private final RandomGenerator mixes;
+
   private final RunLog log = new RunLog(line -> System.err.println(Instant.now() + " " + line));
   private final Applications applications;
   private List<Commit> marked = List.of();
@@ -32,6 +36,7 @@ public final class TortureApplications {
 
   private TortureApplications(long seed, List<Path> files) {
     random = new SplittableRandom(seed);
+    mixes = new SplittableRandom(~seed);
     applications = new Applications(files, EnumSet.allOf(Workload.class), random, log);
   }
 
@@ -65,7 +70,7 @@ public final class TortureApplications {
         return Workload.COUNTER_COLUMNS;
       }
       case "begin" -> {
-        Set<Workload> workloads = Workload.draw(random);
+        Set<Workload> workloads = Workload.draw(mixes);
         applications.begin(workloads, node);
         writing = true;
         return workloads;
