@@ -97,6 +97,8 @@ final class LogKeeper {
     String end = copy.end();
     if (end != null) {
       reopening.reopen(copy, end);
+    } else if (isClosed(copy.log())) {
+      reopening.reopen(copy, "Ratis has closed it");
     } else if (machine != null && machine.meeting().stuck(System.nanoTime(), limits.stuck())) {
       reopening.reopen(copy, "Ratis lost the reply to a log start index request");
     } else if (copy.floor().due(copy.committed()) && purging.add(copy.log())) {
@@ -106,6 +108,14 @@ final class LogKeeper {
       reopening.open(copy);
       standStill.look(copy, machine);
     }
+  }
+
+  /** Ratis (3.3.0) does not close the state machine of a log that it closes during its start. */
+  private boolean isClosed(LogId log) {
+    return copies
+        .division(log)
+        .filter(division -> division.getInfo().getLifeCycleState().isClosingOrClosed())
+        .isPresent();
   }
 
   private void purge(LogId log) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -120,6 +121,20 @@ final class BrokenCopyTest {
     cluster.awaitLeaders();
     cluster.propose(3, SHARD, "three");
     cluster.awaitSeen(3, SHARD, "one", "two", "three");
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void logThatIsClosedWithoutNotice_isOpenedAgain() throws IOException {
+    cluster.start(1, 2, 3);
+    cluster.awaitSettled();
+    int follower = cluster.follower(SHARD);
+    LogCopies copies = cluster.ratisNode(follower).copies();
+    // The state machine then reports nothing, as when Ratis closes a log that is still starting.
+    Objects.requireNonNull(copies.copy(SHARD).machine()).expectClose();
+    copies.division(SHARD).orElseThrow().close();
+    cluster.propose(follower % 3 + 1, SHARD, "one");
+    cluster.awaitSeen(follower, SHARD, "one");
     assertThat(cluster.failures).isEmpty();
   }
 
