@@ -1,11 +1,14 @@
 """Runs checks and reports their times. A check that exceeds its budget passes: machines differ in speed."""
+import collections
 import contextlib
 import os
 import signal
 import subprocess
+import sys
+import tempfile
 import time
 from dataclasses import dataclass
-from typing import Sequence
+from typing import BinaryIO, Sequence
 
 from .packages import Package, install
 
@@ -14,6 +17,7 @@ LINT, CI, EXTENDED, CAMPAIGNS = TIERS = ("lint", "ci", "extended", "campaigns")
 HUNG_FACTOR = 4
 DOWNLOAD_ALLOWANCE_SECONDS = 300
 CLEANUP_SECONDS = 30
+REPEATED_LINES = 25
 # The exit code of a check that cannot run in this copy of the project, as in Automake.
 SKIP_CODE = 77
 PASSED, SKIPPED = "passed", "SKIPPED"
@@ -51,6 +55,7 @@ class Result:
     install_seconds: float
     seconds: float
     verdict: str
+    last_lines: str = ""
 
     @property
     def failed(self) -> bool:
@@ -78,6 +83,9 @@ def run_all(runs: Sequence[tuple[Check, Run]]) -> bool:
         print(f"=== {results[-1]}", flush=True)
     passed = sum(result.verdict == PASSED for result in results)
     failed = sum(result.failed for result in results)
+    for result in results:
+        if result.failed:  # CI services keep only the end of a long log
+            print(f"\n=== {result.name} ended with\n{result.last_lines}")
     print("\n=== summary", *results, sep="\n")
     print(f"{clock(sum(result.seconds for result in results))}"
           f" of {clock(sum(result.run.budget for result in results))} in all,"
@@ -92,21 +100,34 @@ def _run(check: Check, run: Run) -> Result:
         environment = install(check.packages)
     except (RuntimeError, OSError) as e:
         print(e, flush=True)
-        return Result(check.name, run, time.monotonic() - begun, 0, "FAILED (cannot install its packages)")
+        return Result(check.name, run, time.monotonic() - begun, 0, "FAILED (cannot install its packages)", str(e))
     ready = time.monotonic()
-    verdict = _execute(check.command_line(run.arguments), environment,
-                       HUNG_FACTOR * run.budget + DOWNLOAD_ALLOWANCE_SECONDS)
-    return Result(check.name, run, ready - begun, time.monotonic() - ready, verdict)
+    with tempfile.NamedTemporaryFile() as output, open(output.name, "rb") as unread:
+        verdict = _execute(check.command_line(run.arguments), environment,
+                           HUNG_FACTOR * run.budget + DOWNLOAD_ALLOWANCE_SECONDS, output.fileno(), unread)
+        unread.seek(0)
+        last_lines = b"".join(collections.deque(unread, REPEATED_LINES)).decode(errors="replace")
+    return Result(check.name, run, ready - begun, time.monotonic() - ready, verdict, last_lines)
 
 
-def _execute(command: list[str], environment: dict[str, str], limit: int) -> str:
-    """Returns the verdict. The command's process group does not outlive it, so the next check finds free ports."""
-    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, start_new_session=True) as process:
+def _execute(command: list[str], environment: dict[str, str], limit: int, output: int, unread: BinaryIO) -> str:
+    """Returns the verdict. The command's process group does not outlive it, so the next check finds free ports.
+
+    It writes to the file `output`, which is copied to this process's output: a stray child could keep a pipe open.
+    """
+    end = time.monotonic() + limit
+    with subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                          start_new_session=True) as process:
         try:
-            code = process.wait(limit)
+            code = None
+            while code is None and time.monotonic() < end:
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    code = process.wait(0.2)
+                sys.stdout.buffer.write(unread.read())
+                sys.stdout.buffer.flush()
+            if code is None:
+                return f"FAILED (hung, stopped after {clock(limit)})"
             return {0: PASSED, SKIP_CODE: SKIPPED}.get(code, f"FAILED (exit code {code})")
-        except subprocess.TimeoutExpired:
-            return f"FAILED (hung, stopped after {clock(limit)})"
         finally:
             for stop in (signal.SIGTERM, signal.SIGKILL):
                 with contextlib.suppress(ProcessLookupError, subprocess.TimeoutExpired):

@@ -44,6 +44,11 @@ class CommandLine(unittest.TestCase):
         self.expect(check(rows, "--tier=ci", "c"), 2, "no check c: choose from a, b")
         self.expect(check(rows, "d", "--fast"), 2, "no check d: choose from a, b, c")
 
+    def test_end_of_a_failed_check_is_repeated_before_the_summary(self):
+        rows = "row('a', 'seq 100; echo why >&2; false'), row('b', 'echo fine')"
+        repeated = "".join(f"{line}\n" for line in [*range(77, 101), "why"])
+        self.expect(check(rows, "--tier=ci"), 1, f"=== a ended with\n{repeated}\n\n=== summary")
+
     def test_all_linters_run_first_and_a_failure_skips_the_rest(self):
         rows = "row('a', 'true'), row('b', 'false', LINT), row('c', 'true', LINT)"
         self.expect(check(rows, "--tier=ci", "--tier=lint"), 1, "1 passed, 1 failed, 1 skipped")
