@@ -11,7 +11,7 @@ from . import load
 from .oracle import Oracle, rows
 from .primary import make_primary
 from .rolling import SCHEMA, expect_formats, kill_first_start
-from .stopped import barrier
+from .stopped import await_newest_format, barrier
 
 Loads = dict[Node, load.Load]
 
@@ -70,6 +70,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
         node.create(SCHEMA + load.SCHEMA)
     with Cluster(nodes) as cluster:
         cluster.start()
+        await_newest_format(nodes)
         rules = json.loads(one.ask(f"/api/v1/policy/change?add={quote(load.COUNTER)}", 60, "POST"))["rules"]
         barrier(one)
         with contextlib.ExitStack() as running:

@@ -36,6 +36,14 @@ def barrier(node: Node) -> None:
     node.ask("/api/v1/barrier?timeout=60s", 70, "POST")
 
 
+def await_newest_format(nodes: list[Node]) -> None:
+    """A new cluster of 1.0.0 can be ready while it still uses format 2, in which it refuses a merge policy."""
+    def switched(node: Node) -> bool:
+        status = node.status()
+        return bool(status["clusterFormat"] == max(member.get("supportedFormat", 0) for member in status["members"]))
+    wait(lambda: all(map(switched, nodes)), "the newest format", 30)
+
+
 def await_committed(writer: Node, locked: Node) -> None:
     """Returns when a node whose file is locked knows that the writer's changes are committed."""
     wait(lambda: int(writer.status().get("pendingChanges", 0)) == 0, f"{writer.name} to send its changes")

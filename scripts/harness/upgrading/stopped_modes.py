@@ -12,7 +12,7 @@ from ..cluster import Cluster
 from ..node import Node, wait
 from .oracle import Oracle
 from .primary import make_primary
-from .stopped import Listing, await_committed, barrier, listing
+from .stopped import Listing, await_committed, await_newest_format, barrier, listing
 
 SCHEMA = """
 CREATE TABLE post(id INTEGER PRIMARY KEY, title TEXT, body, views INTEGER DEFAULT 0);
@@ -64,6 +64,7 @@ class _Stopped:
         for node in self.cluster.nodes:
             node.create(SCHEMA + FIRST_ROWS)
         self.cluster.start()
+        await_newest_format(self.cluster.nodes)
         self.expected["policy"] = json.loads(self.one.ask(f"/api/v1/policy/change?add={quote(RULES)}", 60, "POST"))
         barrier(self.one)
 

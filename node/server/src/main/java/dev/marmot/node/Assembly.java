@@ -237,6 +237,8 @@ final class Assembly {
         (agreed, take) -> {
           if (!first.isOver()) {
             opened.rows().keep(agreed, take);
+            // All founders are up, so even the first writes get the newest format and merge.
+            node.peers().askAll().join();
           }
           takePart(raft, first, agreed);
           node.replicator().start(raft, () -> leadsOrderLog(raft));

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,9 +98,18 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Completes when the members that are up have reported again. */
   public CompletableFuture<Void> refresh() {
+    return askAll(member -> peer(member).filter(Peer::reachable).isPresent());
+  }
+
+  /** Completes when every other member has reported again, or has failed to answer in time. */
+  public CompletableFuture<Void> askAll() {
+    return askAll(member -> !member.equals(self));
+  }
+
+  private CompletableFuture<Void> askAll(Predicate<NodeId> wanted) {
     return CompletableFuture.allOf(
         raft.members().stream()
-            .filter(member -> peer(member.id()).filter(Peer::reachable).isPresent())
+            .filter(member -> wanted.test(member.id()))
             .flatMap(member -> listener.map(events -> ask(member, events)).stream())
             .toArray(CompletableFuture<?>[]::new));
   }
