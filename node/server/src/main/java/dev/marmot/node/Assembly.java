@@ -238,7 +238,7 @@ final class Assembly {
           if (!first.isOver()) {
             opened.rows().keep(agreed, take);
             // All founders are up, so even the first writes get the newest format and merge.
-            node.peers().askAll().join();
+            node.peers().hearAll().join();
           }
           takePart(raft, first, agreed);
           node.replicator().start(raft, () -> leadsOrderLog(raft));

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,8 @@ public final class PeerWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeerWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration HEAR_ALL = Duration.ofSeconds(10);
+  private static final Executor SOON = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   /** When nothing was ordered in so many rounds, those who are well are asked in one of so many. */
   private static final int STILL_ROUNDS = 3;
@@ -98,12 +101,30 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Completes when the members that are up have reported again. */
   public CompletableFuture<Void> refresh() {
-    return askAll(member -> peer(member).filter(Peer::reachable).isPresent());
+    return askAll(this::isReachable);
   }
 
-  /** Completes when every other member has reported again, or has failed to answer in time. */
-  public CompletableFuture<Void> askAll() {
-    return askAll(member -> !member.equals(self));
+  /** Completes when every other member has reported, or after ten seconds. */
+  public CompletableFuture<Void> hearAll() {
+    return hearAll(System.nanoTime() + HEAR_ALL.toNanos());
+  }
+
+  /** A call can fail at once although its member is up, while the connection is being retried. */
+  private CompletableFuture<Void> hearAll(long deadline) {
+    return askAll(member -> !member.equals(self))
+        .thenCompose(
+            asked ->
+                System.nanoTime() - deadline > 0
+                        || raft.members().stream()
+                            .map(Member::id)
+                            .allMatch(id -> id.equals(self) || isReachable(id))
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.runAsync(() -> {}, SOON)
+                        .thenCompose(waited -> hearAll(deadline)));
+  }
+
+  private boolean isReachable(NodeId member) {
+    return peer(member).filter(Peer::reachable).isPresent();
   }
 
   private CompletableFuture<Void> askAll(Predicate<NodeId> wanted) {
