@@ -2,8 +2,8 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.simulation.Coverage.Event;
-import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
@@ -201,17 +201,16 @@ final class Network implements RaftGroups.Proposers {
     return proposal.from != null && cutOff.test(proposal.from.node());
   }
 
-  /** An entry of the order log that others may share; a fence stays alone. */
+  /** An entry of the order log that others may share; a fence or schema change stays alone. */
   private static @Nullable OrderLogEntry order(Proposal proposal) {
     if (proposal.log != LogId.ORDER.number()) {
       return null;
     }
     try {
       OrderLogEntry entry = OrderLogEntry.parseFrom(proposal.entry);
-      boolean fence =
-          entry.getItemsList().stream().anyMatch(OrderItem::hasRecord)
-              && entry.getItemsList().stream().anyMatch(item -> item.getRecord().hasFence());
-      return fence ? null : entry;
+      return entry.getItemsList().stream().anyMatch(it -> EntryBuilder.standsAlone(it.getRecord()))
+          ? null
+          : entry;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a proposal for the order log is no entry of it", e);
     }
