@@ -5,6 +5,7 @@ import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.ddl.model.IdentifiedTables;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -58,7 +59,6 @@ final class Differences implements AutoCloseable {
     this.reading = reading;
     this.snapshotSchema = snapshotSchema;
     this.excluded = excluded;
-    snapshotSchema.all().forEach(t -> snapshotTables.put(Sql.fold(t.name()), t));
   }
 
   /** Attaches the snapshot; outside a transaction. */
@@ -111,7 +111,13 @@ final class Differences implements AutoCloseable {
     Statements.execute(connection, "BEGIN");
     boolean done = false;
     try {
-      for (TableSchema theirs : snapshotSchema.all()) {
+      // Without identities, an image of the snapshot would lose the values of renamed columns.
+      DatabaseSchema identified =
+          side.schema()
+              .map(known -> IdentifiedTables.of(snapshotSchema, known))
+              .orElse(snapshotSchema);
+      for (TableSchema theirs : identified.all()) {
+        snapshotTables.put(Sql.fold(theirs.name()), theirs);
         find(theirs, side);
       }
       Statements.execute(
