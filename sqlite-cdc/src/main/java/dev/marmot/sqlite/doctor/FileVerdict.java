@@ -31,7 +31,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
           Topic.NUMBERED,
           "concurrent inserts can take the same next number; a row is lost",
           Topic.COUNTER,
-          "concurrent writes lose counts that a trigger keeps, unless `marmot policy` declares them");
+          "concurrent writes can falsify counts that a trigger keeps");
 
   public FileVerdict {
     options = List.copyOf(options);

@@ -64,6 +64,7 @@ final class TableCheck {
       versions(table, refusesVersions);
       triggers(table, counters);
       counters.names(table);
+      counters.amounts(table);
     }
     if (schema.tables().values().stream()
         .anyMatch(
@@ -201,7 +202,7 @@ final class TableCheck {
           Topic.UNIQUE,
           "table " + table.name(),
           "where two nodes give its UNIQUE columns the same values at the same time,"
-              + " last-writer-wins keeps one row, and the other goes to the conflict log",
+              + " only one write stays, and the other goes to the conflict log",
           "check marmot conflicts");
     }
   }

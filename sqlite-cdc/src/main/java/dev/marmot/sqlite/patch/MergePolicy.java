@@ -84,10 +84,17 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
 
   /** Whether a rule declares the column a counter, in a table that merges. */
   public boolean counts(String table, String column) {
-    return merges(table)
-        && of(PolicyRule.Kind.COUNTER, table).stream()
-            .anyMatch(
-                rule -> rule.columns().isEmpty() || rule.columns().contains(Sql.fold(column)));
+    return merges(table) && names(PolicyRule.Kind.COUNTER, table, column);
+  }
+
+  /** Whether a rule puts the column into a group. */
+  public boolean groups(String table, String column) {
+    return names(PolicyRule.Kind.GROUP, table, column);
+  }
+
+  private boolean names(PolicyRule.Kind kind, String table, String column) {
+    return of(kind, table).stream()
+        .anyMatch(rule -> rule.columns().isEmpty() || rule.columns().contains(Sql.fold(column)));
   }
 
   boolean has(PolicyRule.Kind kind) {

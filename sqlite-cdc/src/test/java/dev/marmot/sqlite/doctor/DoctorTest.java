@@ -225,6 +225,35 @@ class DoctorTest {
   }
 
   @Test
+  void countThatDeletesLower_isNotRecommendedAsACounter() throws SQLException {
+    Report report =
+        examine(
+            file(
+                "CREATE TABLE post(id INTEGER PRIMARY KEY, replies INT)",
+                "CREATE TABLE reply(id INTEGER PRIMARY KEY, post INT)",
+                "CREATE TRIGGER up AFTER INSERT ON reply BEGIN UPDATE post SET replies=replies+1; END",
+                "CREATE TRIGGER down AFTER DELETE ON reply BEGIN UPDATE post SET replies=replies-1; END"));
+
+    assertThat(whats(report, Level.WARNING)).singleElement().asString().contains("down", "drifts");
+    assertThat(report.findings()).noneMatch(it -> it.advice().contains("counter post.replies"));
+  }
+
+  @Test
+  void amountBesideItsCurrency_isSuggestedAsAGroup() throws SQLException {
+    Report report =
+        examine(
+            file(
+                "CREATE TABLE a(id INTEGER PRIMARY KEY, amount, note, currency)",
+                "CREATE TABLE b(id INTEGER PRIMARY KEY, feeCents, feeCurrency, total)",
+                "CREATE TABLE c(id INTEGER PRIMARY KEY, name, currency)"));
+
+    assertThat(report.findings().stream().map(Finding::advice).filter(it -> it.contains("group")))
+        .containsExactly(
+            "if they belong together, run `marmot policy add 'group a.amount,currency'`",
+            "if they belong together, run `marmot policy add 'group b.feecents,feecurrency'`");
+  }
+
+  @Test
   void fileWithoutTables_isAProblem() throws SQLException {
     assertThat(whats(examine(file("CREATE VIEW v AS SELECT 1")), Level.PROBLEM))
         .containsExactly("file: no table of it replicates");
