@@ -8,6 +8,7 @@ find raft-core sqlite-cdc node -path '*/target/*classes/*.class' -delete
 
 failed=0
 mvn -B -q spotless:check checkstyle:check "$@" &
-mvn -B -q -Plint test-compile "$@" || failed=1
+# Not -q, which would hide the warnings that fail the build.
+mvn -B -Dorg.slf4j.simpleLogger.defaultLogLevel=warn -Plint test-compile "$@" || failed=1
 wait $! || failed=1
 exit $failed
