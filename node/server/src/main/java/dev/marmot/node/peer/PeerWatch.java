@@ -113,14 +113,17 @@ public final class PeerWatch implements AutoCloseable {
   private CompletableFuture<Void> hearAll(long deadline) {
     return askAll(member -> !member.equals(self))
         .thenCompose(
-            asked ->
-                System.nanoTime() - deadline > 0
-                        || raft.members().stream()
-                            .map(Member::id)
-                            .allMatch(id -> id.equals(self) || isReachable(id))
-                    ? CompletableFuture.completedFuture(null)
-                    : CompletableFuture.runAsync(() -> {}, SOON)
-                        .thenCompose(waited -> hearAll(deadline)));
+            asked -> {
+              boolean all =
+                  raft.members().stream()
+                      .map(Member::id)
+                      .allMatch(id -> id.equals(self) || isReachable(id));
+              if (all || System.nanoTime() - deadline > 0) {
+                return CompletableFuture.allOf();
+              }
+              return CompletableFuture.runAsync(() -> {}, SOON)
+                  .thenCompose(waited -> hearAll(deadline));
+            });
   }
 
   private boolean isReachable(NodeId member) {

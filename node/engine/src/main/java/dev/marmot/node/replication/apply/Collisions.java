@@ -250,7 +250,7 @@ final class Collisions {
   /** Only tables that merge record inserts. In others, what yields to a new row counts as new. */
   private boolean isNew(RowImage loser, RowImage winner) {
     WriterEntry writer = window.lastWriter(loser.keyHash());
-    return writer == null || writer.sort() == WriterEntry.Sort.OTHER
+    return (writer == null || writer.sort() == WriterEntry.Sort.OTHER)
         ? winner.inserted()
         : window.insertedAt(loser.keyHash(), -1, 0, 0) == writer.position();
   }

@@ -173,20 +173,8 @@ final class PairTrial {
 
   private Outcome judge(Connection plain, String one, String two) throws SQLException {
     List<List<String>> result = rows(cluster.file(1));
-    List<Conflict> entries =
-        cluster.entries().stream()
-            .filter(it -> entriesRead.add(MergingCluster.identity(it)))
-            .toList();
     trace.add("after: " + result);
-    entries.forEach(
-        it ->
-            trace.add(
-                "%s at %d of n%d: %s"
-                    .formatted(
-                        it.reason(),
-                        it.position(),
-                        it.losingOrigin(),
-                        SerialOracle.describe(it.losing()))));
+    List<Conflict> entries = newEntries();
     List<List<String>> onlyOne = after(plain, one);
     List<List<String>> onlyTwo = after(plain, two);
     Set<String> old = tokens(rows(plain));
@@ -233,6 +221,23 @@ final class PairTrial {
       }
     }
     throw new AssertionError("an outcome that the manual does not have");
+  }
+
+  private List<Conflict> newEntries() {
+    List<Conflict> entries =
+        cluster.entries().stream()
+            .filter(it -> entriesRead.add(MergingCluster.identity(it)))
+            .toList();
+    entries.forEach(
+        it ->
+            trace.add(
+                "%s at %d of n%d: %s"
+                    .formatted(
+                        it.reason(),
+                        it.position(),
+                        it.losingOrigin(),
+                        SerialOracle.describe(it.losing()))));
+    return entries;
   }
 
   /** Whether one statement gives a row another key, and the other one writes that row. */
