@@ -9,7 +9,6 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.document.DocumentHashes;
-import dev.marmot.sqlite.patch.TableRules;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -63,8 +62,6 @@ public final class TableWriter implements AutoCloseable {
   private final int together;
   private final TriggerSuspension triggers;
   private final Optional<DocumentHashes> documents;
-  private final String encoding;
-  private @Nullable TableRules rules;
 
   /**
    * @param mostBytes stored rows with more bytes are not read
@@ -79,7 +76,6 @@ public final class TableWriter implements AutoCloseable {
       throws SQLException {
     this.connection = connection;
     this.schema = schema;
-    this.encoding = encoding;
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
     this.reader = new RowReader(connection, schema, mostBytes);
@@ -141,14 +137,6 @@ public final class TableWriter implements AutoCloseable {
 
   public UniqueColumns unique() {
     return unique;
-  }
-
-  /** Only for an ordinary table. */
-  TableRules rules() throws SQLException {
-    if (rules == null) {
-      rules = new TableRules(connection, schema, encoding);
-    }
-    return rules;
   }
 
   ReferenceColumns references() {
@@ -354,9 +342,6 @@ public final class TableWriter implements AutoCloseable {
     move.close();
     references.close();
     unique.close();
-    if (rules != null) {
-      rules.close();
-    }
     if (documents.isPresent()) {
       documents.get().close();
     }

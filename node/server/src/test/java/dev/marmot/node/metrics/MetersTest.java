@@ -79,7 +79,6 @@ class MetersTest {
             System.currentTimeMillis() - millisAgo,
             false,
             false,
-            false,
             List.of()));
   }
 

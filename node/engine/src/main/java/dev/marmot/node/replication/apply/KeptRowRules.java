@@ -41,18 +41,9 @@ final class KeptRowRules {
 
   private void rejudge(Parked parked, ReplicaRow row) {
     try {
-      if (awaitsParent(row, rules)) {
-        return;
-      }
-      List<ReplicaRow> colliders = row.colliders();
-      if (colliders.isEmpty()) {
+      if (!awaitsParent(row, rules) && row.colliders().isEmpty()) {
         tx.unpark(parked);
         RowWrites.store(row, parked.origin());
-      } else if (tx.merging().isPresent()
-          && colliders.stream().allMatch(other -> other.pending().isEmpty())) {
-        // This node could not undo its own write. The status shows that until another node has.
-        tx.unpark(parked);
-        row.hold(parked.origin(), Held.CONTESTED);
       }
     } catch (RowRefusedException e) {
       tx.unpark(parked);
@@ -88,7 +79,7 @@ final class KeptRowRules {
     boolean decided = colliders.stream().anyMatch(other -> other.pending().isEmpty());
     if (decided || !row.parkedColliders().isEmpty()) {
       // Which of the two came later in the order is not known any more: neither is dropped.
-      row.stillHeld(Held.CONTESTED);
+      row.stillHeld("another row here has the same value in a UNIQUE column");
       return false;
     }
     if (!colliders.isEmpty()) {

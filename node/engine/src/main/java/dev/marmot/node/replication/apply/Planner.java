@@ -282,7 +282,6 @@ public final class Planner {
         record.getCapturedMillis(),
         record.getUnfinished(),
         record.getResendsYield(),
-        record.getUndoable(),
         record.getChecksumsList());
   }
 

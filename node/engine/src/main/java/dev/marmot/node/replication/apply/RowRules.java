@@ -104,11 +104,6 @@ public final class RowRules {
    * @param rows those that have an effect
    */
   private void addWriters(ChangeSet changes, List<RowImage> rows, long position, int slot) {
-    for (int i = 0; i < rows.size(); i++) {
-      if (!rows.get(i).edit().newKey().isEmpty()) {
-        window.moves().add(rows.get(i), position, changes.file());
-      }
-    }
     for (WriterEntry writer :
         remembersWriters
             ? WriterWindow.entries(changes, rows, position, slot)
@@ -150,7 +145,7 @@ public final class RowRules {
     }
     removeOrphans(pass);
     addWriters(changes, pass.effective, position, slot);
-    new RowWrites(tx, rules, kept, changes, collisions, merging == null ? null : merging.unique())
+    new RowWrites(tx, rules, kept, changes, collisions)
         .write(pass.steps, merging == null ? List.of() : merging.unknownClaims());
     unedited.ifPresent(UneditedRows::written);
     tx.forEachWaiting(changes.origin(), kept::retry);
@@ -239,7 +234,7 @@ public final class RowRules {
     }
   }
 
-  /** The rows of the last change set that the circuit breaker counts. */
+  /** The rows that the last change set has displaced or rejected. */
   List<Conflict> removed() {
     return removed;
   }

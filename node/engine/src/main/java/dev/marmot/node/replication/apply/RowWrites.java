@@ -10,7 +10,6 @@ import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,8 +22,7 @@ record RowWrites(
     ProtocolRules rules,
     KeptRowRules kept,
     ChangeSet changes,
-    Collisions collisions,
-    @Nullable UniqueRepair undo) {
+    Collisions collisions) {
   private static final Logger log = LoggerFactory.getLogger(RowWrites.class);
 
   /**
@@ -54,15 +52,11 @@ record RowWrites(
     }
     for (ReplicaRow row : claims) {
       try {
-        var unused = undoes(row) ? Collisions.Outcome.FREE : collisions.resolve(row, false, true);
+        var unused = collisions.resolve(row, false, true);
       } catch (RowRefusedException e) {
         log.atDebug().setCause(e).log("collisions not found"); // the key's whole row decides them
       }
     }
-  }
-
-  private boolean undoes(ReplicaRow row) {
-    return undo != null && undo.decides(row) && collisions.knewConstraints(row);
   }
 
   /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
@@ -112,12 +106,14 @@ record RowWrites(
     }
     boolean displaces =
         !tombstone && (!step.pending() || (step.claims() && rules.keep(Rule.SKIPPED_DISPLACES)));
-    Collisions.Outcome outcome = displaces ? collide(step) : Collisions.Outcome.FREE;
+    Collisions.Outcome outcome =
+        displaces
+            ? collisions.resolve(row, step.unchanged(), step.claims())
+            : Collisions.Outcome.FREE;
     if (step.pending()
         || tombstone
         || step.unchanged()
-        || outcome == Collisions.Outcome.DISPLACED
-        || outcome == Collisions.Outcome.LOST) {
+        || outcome == Collisions.Outcome.DISPLACED) {
       return;
     }
     if (outcome == Collisions.Outcome.REJECTED) {
@@ -132,12 +128,6 @@ record RowWrites(
         row.resend();
       }
     }
-  }
-
-  private Collisions.Outcome collide(Step step) {
-    return undo != null && undoes(step.row())
-        ? collisions.contest(step, undo)
-        : collisions.resolve(step.row(), step.unchanged(), step.claims());
   }
 
   /** Writes the image of a row; holds it where SQLite refuses it. */

@@ -113,7 +113,9 @@ class HeldRetryTest {
 
     two.run("UPDATE t SET u='moved' WHERE id=2");
     two.publish(one);
-    assertThat(two.heldReasons()).as("each change set retries it").isEmpty();
+    asked = two.retry.request();
+    assertThat(two.step()).isTrue();
+    assertThat(asked).isCompletedWithValue(new Retried(1, 0));
     assertThat(two.query("SELECT id,u FROM t ORDER BY id")).isEqualTo("1|a 2|moved");
   }
 
