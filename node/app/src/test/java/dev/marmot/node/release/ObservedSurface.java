@@ -82,11 +82,9 @@ record ObservedSurface(
     }
   }
 
-  private void request(String step) throws IOException, InterruptedException {
+  private void request(String step) throws Exception {
     List<String> words = new ArrayList<>(List.of(step.split(" ", -1)));
-    HttpResponse<InputStream> answer =
-        cluster.send(
-            words.remove(0), words.remove(0), words, HttpResponse.BodyHandlers.ofInputStream());
+    HttpResponse<InputStream> answer = cluster.probe(words.remove(0), words.remove(0), words);
     String type = answer.headers().firstValue("Content-Type").orElse("none").split(";", -1)[0];
     String body = body(answer, type.endsWith("ndjson") || type.endsWith("event-stream"));
     System.out.println(

@@ -1,10 +1,12 @@
 package dev.marmot.node.release;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -13,11 +15,14 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Node processes of the probed release. */
 final class ProbeCluster implements AutoCloseable {
@@ -29,6 +34,7 @@ final class ProbeCluster implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Map<Integer, Process> nodes = new HashMap<>();
+  private final Set<String> awaited = new HashSet<>();
   private final ProbedProgram program;
   private final Path directory;
   private final List<Integer> ports;
@@ -101,8 +107,31 @@ final class ProbeCluster implements AutoCloseable {
     return http.send(request.build(), body);
   }
 
+  /**
+   * Asks again while a target that was awaited answers 503. A ready node does so whenever a log
+   * changes its leader, and a new cluster balances its leaders seconds after its start.
+   */
+  HttpResponse<InputStream> probe(String verb, String target, List<String> header)
+      throws Exception {
+    AtomicReference<HttpResponse<InputStream>> answer = new AtomicReference<>();
+    await(
+        target + " to be available again",
+        () -> {
+          answer.set(send(verb, target, header, HttpResponse.BodyHandlers.ofInputStream()));
+          if (answer.get().statusCode() != 503 || !awaited.contains(target)) {
+            return true;
+          }
+          try (InputStream body = answer.get().body()) {
+            System.out.println("  503 " + new String(body.readAllBytes(), StandardCharsets.UTF_8));
+          }
+          return false;
+        });
+    return answer.get();
+  }
+
   /** Waits until the answer to a GET has status 200 and contains a text. */
   void awaitAnswer(String target, String text) throws Exception {
+    awaited.add(target);
     await(
         target + " to answer " + text,
         () -> {
