@@ -61,6 +61,8 @@ The options from --protocol on run a narrower simulation instead.""")
                       help="three nodes insert into random parent, child and join tables; no row may change its parent")
     made.add_argument("--merging", action="store_const", const="true",
                       help="three applications write the same rows; one server is the oracle")
+    made.add_argument("--pairs", action="store_const", const="true",
+                      help="pairs of concurrent statements, 50 on each random schema; prints the share of each outcome")
     chosen = made.parse_args()
     tests = ("LongSimulator", "LongSimulator")
     if chosen.protocol or chosen.length or chosen.steps:
@@ -73,6 +75,8 @@ The options from --protocol on run a narrower simulation instead.""")
         tests = ("LongMigrations", "PrimaryTermsTest")
     if chosen.merging:
         tests = ("LongMigrations", "MergeTrialTest")
+    if chosen.pairs:
+        tests = ("LongMigrations", "PairTrialTest")
     if chosen.keys:
         tests = ("LongMigrations", "ConcurrentInsertsTest")
     if chosen.without and "LongSimulator" not in tests:

@@ -74,7 +74,8 @@ CHECKS = (
     Check("simulate", "all workloads and faults on SQLite files and a simulated Raft, against a plain file",
           "scripts/simulate", BUILD,
           [Run(CI, 70, "--from 1 --count 30"), Run(CAMPAIGNS, 660), Run(CAMPAIGNS, 360, "--protocol --minutes 5"),
-           Run(CAMPAIGNS, 360, "--keys --minutes 5"), Run(CAMPAIGNS, 360, "--merging --minutes 5")]),
+           Run(CAMPAIGNS, 360, "--keys --minutes 5"), Run(CAMPAIGNS, 360, "--merging --minutes 5"),
+           Run(CAMPAIGNS, 660, "--pairs --minutes 10")]),
     Check("torture", "the guarantees, on real processes under load and faults",
           "scripts/torture", [*CLUSTER, IP],
           # Twelve programs share the processors, so a recovery may take longer than promised.

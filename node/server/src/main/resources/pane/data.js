@@ -45,14 +45,15 @@ const REASONS = {
   DELETED: "A concurrent delete won.", DISPLACED: "Another row took this row's UNIQUE value.",
   EQUAL: "Both nodes wrote the same values.", DROPPED: "The table or column was dropped concurrently.", SCHEMA: "A concurrent schema change won.",
   RENUMBERED: "Both rows were kept. This one got a new key.", PENDING: "The row conflicted with a pending local write.",
-  ORPHANED: "The row that this one references was deleted or lost. Insert its values as a new row with SQL.",
+  ORPHANED: "The row that this version references was deleted or lost.",
+  UNDONE: "Together with a concurrent write, these values violated a UNIQUE index or a CHECK.",
   ROLLED_BACK: "Its node was not the primary any more, and had not sent it.",
 };
 
 function Conflict({ entry, open }) {
   const key = listed(entry.key, (value) => [h("bdi", {}, value.column), " ", h("bdi", {}, shown(value))]);
   const lost = !["SCHEMA", "RENUMBERED", "EQUAL", "ORPHANED"].includes(entry.reason);
-  const merged = entry.reason === "OVERWRITTEN" && entry.lostColumns?.length > 0;
+  const merged = ["OVERWRITTEN", "ORPHANED", "UNDONE"].includes(entry.reason) && entry.lostColumns?.length > 0;
   return h("details", { class: "card", id: "conflict-" + entry.id }, h("summary", {},
       h("strong", {}, entry.table), " ", h("code", {}, key), " ", h("span", { class: "tag" }, words(entry.reason)),
       ` ${entry.losingOrigin ? name(entry.losingOrigin) : "an unknown node"} lost to ${entry.winningOrigin ? name(entry.winningOrigin) : "an unknown node"}, ${time(entry.timeMillis)}`),

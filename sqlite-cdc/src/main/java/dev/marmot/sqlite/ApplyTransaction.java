@@ -88,7 +88,10 @@ public interface ApplyTransaction extends AutoCloseable {
   /** Held images that came before this one, at most so many, the newest first. */
   List<Held> heldBefore(long id, int limit);
 
-  /** Visits the rows that {@linkplain Held#waiting wait} for this origin, newest first. */
+  /**
+   * Visits the rows that {@linkplain Held#waiting wait} for this origin or are {@linkplain
+   * Held#CONTESTED contested}, newest first.
+   */
   default void forEachWaiting(int origin, Consumer<Held> visitor) {}
 
   /** Adds to the conflict log, unless it is there. */
@@ -170,6 +173,9 @@ public interface ApplyTransaction extends AutoCloseable {
      * transaction (docs/internals/schema.md#rows-that-violate-a-constraint).
      */
     public static final String WAITING = "it waits for the remaining rows of a transaction";
+
+    /** Reason of a row that is tried again after each change set, since a repair should follow. */
+    public static final String CONTESTED = "another row here has the same value in a UNIQUE column";
 
     /** Whether the row waits for further rows of {@code origin}. */
     public boolean waiting() {

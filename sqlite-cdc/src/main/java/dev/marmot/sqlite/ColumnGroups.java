@@ -1,10 +1,13 @@
 package dev.marmot.sqlite;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The columns of one table that merge together, and its counters. Indexes count the columns outside
@@ -51,6 +54,20 @@ public record ColumnGroups(
     former.sort(BY_COLUMN);
     Edit.Kind unclaimed = hasUniqueIndexes ? Edit.Kind.PATCH_KEEPING_UNIQUE : Edit.Kind.PATCH;
     return new Edit(claims ? Edit.Kind.PATCH_SETTING_UNIQUE : unclaimed, former);
+  }
+
+  /** The groups that have one of these columns; a counter is a group of its own here. */
+  public List<List<Integer>> around(Collection<Integer> columns) {
+    return Stream.concat(groups.stream(), counters.stream().map(List::of))
+        .filter(group -> !Collections.disjoint(group, columns))
+        .toList();
+  }
+
+  /** A row in which the groups of these columns have the values of an earlier version. */
+  public RowImage revert(RowImage row, RowImage earlier, Collection<Integer> columns) {
+    List<SqliteValue> values = new ArrayList<>(row.values());
+    around(columns).forEach(group -> copy(group, RowPatches.valuesFor(earlier, row), values));
+    return row.plain().with(values);
   }
 
   /**

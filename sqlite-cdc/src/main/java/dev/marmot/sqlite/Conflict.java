@@ -102,6 +102,8 @@ public record Conflict(
     ROLLED_BACK,
     /** The row that it references was deleted concurrently, or lost. */
     ORPHANED,
+    /** Together with a concurrent write, these values violated a UNIQUE index or a CHECK. */
+    UNDONE,
     /** Written by earlier versions: a local write that was not ordered yet stood in the way. */
     PENDING
   }

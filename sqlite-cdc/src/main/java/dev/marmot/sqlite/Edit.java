@@ -7,8 +7,9 @@ import java.util.List;
  *
  * @param former of a patch, the previous values of all columns in its changed groups, in column
  *     order
+ * @param newKey of a tombstone, the key that an UPDATE has given the row; otherwise empty
  */
-public record Edit(Kind kind, List<Former> former) {
+public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
   public static final Edit NONE = new Edit(Kind.NONE, List.of());
   public static final Edit INSERT = new Edit(Kind.INSERT, List.of());
   public static final Edit WHOLE = new Edit(Kind.WHOLE, List.of());
@@ -46,6 +47,11 @@ public record Edit(Kind kind, List<Former> former) {
 
   public Edit {
     former = List.copyOf(former);
+    newKey = List.copyOf(newKey);
+  }
+
+  public Edit(Kind kind, List<Former> former) {
+    this(kind, former, List.of());
   }
 
   /** An edit without former values. */
@@ -74,7 +80,8 @@ public record Edit(Kind kind, List<Former> former) {
 
   /** Whether both are of one kind, and change the same columns in the same way. */
   public boolean hasColumnsOf(Edit other) {
-    boolean same = kind == other.kind && former.size() == other.former.size();
+    boolean same =
+        kind == other.kind && former.size() == other.former.size() && newKey.equals(other.newKey);
     for (int i = 0; same && i < former.size(); i++) {
       Former one = former.get(i);
       Former two = other.former.get(i);

@@ -18,6 +18,15 @@ public interface ForeignKeyChecks {
   /** The stored rows that reference one of these removed rows; a tombstone serves for its key. */
   List<Orphan> childrenOf(List<RowImage> parents);
 
+  /** The places of all references of the image's table, as in {@link Orphan#places}. */
+  List<Integer> references(RowImage child);
+
+  /**
+   * During an installation, the rows of the snapshot that reference one of these, as this file has
+   * them now. A tombstone stands for a new one, whose own children are included.
+   */
+  List<RowImage> arrivingChildrenOf(List<RowImage> parents);
+
   /** The references of a stored row to primary keys that do not exist. */
   List<Orphan> missingParentsOf(RowImage child);
 
@@ -29,12 +38,12 @@ public interface ForeignKeyChecks {
 
   /** What happens to a child whose parent was deleted. */
   enum Remedy {
-    /** ON DELETE CASCADE. */
-    CASCADE,
-    /** The reference cannot be cleared, and the schema does not ask for a delete. */
+    /** A new child is deleted: the schema cascades, or the reference cannot be cleared. */
     DELETE,
-    /** The reference gets {@link Orphan#replacement}. */
+    /** The reference gets {@link Orphan#replacement}, as SET NULL or SET DEFAULT declare. */
     REPLACE,
+    /** The same for a new child, although the schema would refuse the parent's delete. */
+    CLEAR,
     /** The policy keeps it. */
     REPORT
   }
@@ -46,12 +55,14 @@ public interface ForeignKeyChecks {
    * @param places of the reference in the child's key followed by its values; in the order of the
    *     parent's key
    * @param toPrimaryKey whether the reference holds that key
+   * @param replacement NULLs or the defaults; empty if the reference cannot be cleared
    */
   record Orphan(
       RowImage child,
       RowImage parent,
       List<Integer> places,
       boolean toPrimaryKey,
+      boolean cascadesUpdates,
       Remedy remedy,
       List<SqliteValue> replacement) {}
 }

@@ -24,6 +24,8 @@ public enum MergeRule {
 
   /** A delete would log its origin's own row as the loss of the node that this row overwrote. */
   OVERWRITTEN_IS_LOGGED_ONCE,
+  /** An update in flight that loses to a delete would be logged by its origin and again by all. */
+  DROPPED_IS_LOGGED_ONCE,
   /** The outdated unique value in an after-image would displace the row that has it now. */
   ONLY_CLAIMS_DISPLACE,
   /** A displaced row would stay away although its origin has given it a free unique value. */
@@ -76,6 +78,34 @@ public enum MergeRule {
   REPAIR_UNEDITED,
   /** Orphans that the application has made on purpose would be deleted. */
   REPAIR_ONLY_CONCURRENT,
+  /** An orphan would be deleted although no concurrent write has changed its reference. */
+  UNCHANGED_REFERENCES_STAY,
+  /** An old row that is moved under a deleted parent would be deleted with its descendants. */
+  MOVES_ARE_UNDONE,
+  /** Other nodes would show that row as an orphan until the deleting node has undone the move. */
+  MOVES_ARE_REMEMBERED,
+  /**
+   * The row would stay an orphan where its node has no before-image, and so cannot undo the move.
+   */
+  WHOLE_MOVES_ARE_CHECKED,
+  /** The row would stay an orphan where a snapshot brings the move. */
+  INSTALL_UNDOES_MOVES,
+  /** A new child would be deleted where its parent's key is changed under ON UPDATE CASCADE. */
+  CHILDREN_FOLLOW_NEW_KEYS,
+  /** An old row would be deleted with a parent whose key two nodes have inserted. */
+  OLD_CHILDREN_STAY,
+  /** Each node would log an orphan at the position at which it meets it. */
+  ORPHANS_ARE_LOGGED_ONCE,
+  /** A lagging node's repair would overwrite what an application has written since. */
+  REPAIRS_YIELD,
+  /** An old row would be deleted because another row has got the same UNIQUE value. */
+  FIRST_CLAIM_WINS,
+  /** The same where the transaction that lost has given the former value to another row. */
+  UNDO_FREES_VALUES,
+  /** Concurrent changes of a counter would together violate its CHECK. */
+  SUMS_ARE_CHECKED,
+  /** The same in the file of the later writer, until its patch is ordered. */
+  REBASE_CHECKS,
   /** Of two nodes that create one tag, the first would lose its links. */
   FOLLOW_SURVIVOR,
   /** Orphans would stay where a snapshot brings the concurrent write. */

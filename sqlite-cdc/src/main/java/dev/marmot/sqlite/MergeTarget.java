@@ -14,6 +14,9 @@ public interface MergeTarget {
   /** Whether the policy has a table merge, and several nodes write. */
   boolean merges(String table);
 
+  /** The same, but a copy gives the answer that its node gives at that position. */
+  boolean policyMerges(String table);
+
   /** Whether the file is a copy: nothing is sent from it. */
   boolean isCopy();
 
@@ -25,6 +28,14 @@ public interface MergeTarget {
 
   /** Empty if the row's table does not replicate here. */
   Optional<ColumnGroups> groups(ReplicaRow row);
+
+  /** Whether the image is known to violate a CHECK of its table. */
+  boolean violatesCheck(ReplicaRow row);
+
+  /**
+   * Whether a schema change that is not ordered yet has changed a table that has or had a CHECK.
+   */
+  boolean mayCheckDifferently(ReplicaRow row);
 
   /** This node's change sets up to this change log row are applied now. */
   void ownApplied(long maxSeq);
@@ -47,12 +58,21 @@ public interface MergeTarget {
   /** Whether the version that this node has sent of the row, up to now, is in memory. */
   boolean remembersSent(ReplicaRow row);
 
+  /** The key that a pending UPDATE has given a row which is gone from the file. */
+  Optional<List<SqliteValue>> newKey(ReplicaRow row);
+
+  /** Whether exactly one version of the row is on its way, and has the image's values. */
+  boolean isInFlight(ReplicaRow row);
+
   /**
    * Whether the pending writes of the key may include the insert of a new row.
    *
    * @param existed whether a row is known to have been there before, which a REPLACE has updated
    */
   boolean mayInsert(ReplicaRow row, boolean existed);
+
+  /** The same, but false where that is not known. */
+  boolean inserts(ReplicaRow row, boolean existed);
 
   /** The pending writes of the key are lost: no later patch builds on them. */
   void forgetLocalWrites(ReplicaRow row);
@@ -65,6 +85,15 @@ public interface MergeTarget {
 
   /** The key is pending from now on, as if the application had written it. */
   void send(ReplicaRow row);
+
+  /** The same for a write that yields to concurrent ones, unless the application adds to it. */
+  void sendRepair(ReplicaRow row);
+
+  /** Whether the key is pending, and only because of {@link #sendRepair}. */
+  boolean isRepair(ReplicaRow row);
+
+  /** A conflicting write of the row could not be undone. The status warns of that. */
+  void notUndone(Conflict conflict);
 
   boolean hasPendingKeys();
 
@@ -79,6 +108,9 @@ public interface MergeTarget {
 
   /** Adds to the conflict log, or replaces the image of the same entry. */
   void replaceConflict(Conflict conflict);
+
+  /** Adds to the conflict log; false if the same entry is there with another image. */
+  boolean logUnlessTaken(Conflict conflict);
 
   /**
    * Logs a pending row, before the entry's position: there all nodes log the ordered row, which can

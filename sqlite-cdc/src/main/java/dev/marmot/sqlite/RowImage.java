@@ -14,7 +14,8 @@ import java.util.function.UnaryOperator;
  * @param keyHash hash of the table's name and the canonical key, the same on every node
  * @param inserted where it was written, the row was new: its first change since the last capture
  *     was an INSERT. SQLite tells triggers no difference between INSERT and REPLACE of a row
- * @param resent no application wrote it since the last capture: Marmot sends a row that was there
+ * @param resent no application wrote it since the last capture: Marmot sends a row that was there,
+ *     or a {@linkplain #isRepair repair}
  * @param movable SQLite chose its key when it was inserted since the last capture: if another node
  *     has given the key, too, the row gets another one
  */
@@ -112,6 +113,17 @@ public record RowImage(
         movable,
         how.isPatch() ? KeyOwnership.NONE : ownership,
         how);
+  }
+
+  /** The same as a {@linkplain #isRepair repair}. */
+  public RowImage asRepair() {
+    return new RowImage(
+        shape, key, values, tombstone, over, keyHash, inserted, true, movable, ownership, edit);
+  }
+
+  /** Whether Marmot made this insert, patch or delete. It yields to every concurrent write. */
+  public boolean isRepair() {
+    return resent && (edit.isPatch() || edit.replaces());
   }
 
   /** The same with its values, and the former values of a patch, converted alike. */

@@ -4,6 +4,8 @@ import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 
 /** Applies patches to rows (docs/internals/merging.md#ordering). Pure functions. */
 public final class RowPatches {
@@ -44,6 +46,33 @@ public final class RowPatches {
       }
     }
     return columns;
+  }
+
+  /** Whether each column that a patch changes has its former value, or has its new one already. */
+  public static boolean isBasedOn(RowImage patch, RowImage row) {
+    List<SqliteValue> values = valuesFor(row, patch);
+    return patch.edit().former().stream()
+        .allMatch(
+            former ->
+                List.of(former.value(), patch.values().get(former.column()))
+                    .contains(values.get(former.column())));
+  }
+
+  /** The part of a patch that changes the chosen columns. */
+  public static RowImage part(RowImage patch, IntPredicate columns) {
+    List<Edit.Former> former =
+        patch.edit().former().stream().filter(it -> columns.test(it.column())).toList();
+    return patch.edited(new Edit(patch.edit().kind(), former), false);
+  }
+
+  /** A row as the image of a conflict entry, which names the columns that another version lacks. */
+  public static RowImage losing(RowImage row, RowImage kept) {
+    List<Edit.Former> lost =
+        IntStream.range(0, row.values().size())
+            .filter(column -> !row.values().get(column).equals(kept.values().get(column)))
+            .mapToObj(column -> new Edit.Former(column, SqliteValue.Null.NULL, false))
+            .toList();
+    return row.plain().edited(new Edit(Edit.Kind.PATCH, lost), false);
   }
 
   /** A row's values in the columns of another image, which supplies those that the row lacks. */

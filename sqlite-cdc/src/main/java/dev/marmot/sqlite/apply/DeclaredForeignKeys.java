@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,6 +48,7 @@ final class DeclaredForeignKeys implements AutoCloseable {
       TableSchema parent,
       List<Integer> to,
       String onDelete,
+      boolean cascadesUpdates,
       boolean nullable,
       List<String> defaults) {
     boolean toPrimaryKey() {
@@ -55,7 +58,7 @@ final class DeclaredForeignKeys implements AutoCloseable {
 
   private record Column(String from, String to, boolean notNull, String fallback) {}
 
-  private record Head(String child, long id, String parent, String onDelete) {}
+  private record Head(String child, long id, String parent, String onDelete, String onUpdate) {}
 
   private DeclaredForeignKeys(Connection connection, TableSet<TableWriter> tables) {
     this.connection = connection;
@@ -71,14 +74,14 @@ final class DeclaredForeignKeys implements AutoCloseable {
             """
             SELECT t.name, f.id, f."table", f.on_delete, f."from",
               coalesce(f."to",(SELECT name FROM pragma_table_info(f."table",'main') WHERE pk=f.seq+1),''),
-              c."notnull", ifnull(c.dflt_value,'NULL')
+              c."notnull", ifnull(c.dflt_value,'NULL'), f.on_update
             FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name,'main') AS f, pragma_table_xinfo(t.name,'main') AS c
             WHERE t.type='table' AND t.rootpage>0 AND c.name=f."from" COLLATE NOCASE ORDER BY t.name, f.id
             """)) {
       query.forEach(
           row ->
               all.computeIfAbsent(
-                      new Head(row.text(0), row.number(1), row.text(2), row.text(3)),
+                      new Head(row.text(0), row.number(1), row.text(2), row.text(3), row.text(8)),
                       head -> new ArrayList<>())
                   .add(new Column(row.text(4), row.text(5), row.number(6) != 0, row.text(7))));
     }
@@ -90,14 +93,14 @@ final class DeclaredForeignKeys implements AutoCloseable {
           TableSchema child = byName.get(Sql.fold(head.child()));
           TableSchema parent = byName.get(Sql.fold(head.parent()));
           if (child != null && parent != null) {
-            keys.add(child, parent, head.onDelete(), columns);
+            keys.add(child, parent, head, columns);
           }
         });
     return keys;
   }
 
   /** A foreign key with a generated or missing column is left alone. */
-  private void add(TableSchema child, TableSchema parent, String onDelete, List<Column> columns) {
+  private void add(TableSchema child, TableSchema parent, Head head, List<Column> columns) {
     columns.sort(Comparator.comparing(column -> place(parent, column.to())));
     List<Integer> from = columns.stream().map(column -> place(child, column.from())).toList();
     List<Integer> to = columns.stream().map(column -> place(parent, column.to())).toList();
@@ -111,7 +114,8 @@ final class DeclaredForeignKeys implements AutoCloseable {
               from,
               parent,
               to,
-              onDelete,
+              head.onDelete(),
+              head.onUpdate().equals("CASCADE"),
               nullable,
               columns.stream().map(Column::fallback).toList());
       byChild.computeIfAbsent(child.name(), name -> new ArrayList<>()).add(key);
@@ -166,8 +170,19 @@ final class DeclaredForeignKeys implements AutoCloseable {
         == 1;
   }
 
-  /** The keys of the stored rows whose reference has one of these values. */
-  List<List<SqliteValue>> children(Declared key, List<List<SqliteValue>> parents)
+  /** Whether an attached database has the child's table, with its key and this reference. */
+  boolean existsIn(String database, Declared key) throws SQLException {
+    Set<String> columns = new HashSet<>();
+    try (Query query = new Query(connection, "SELECT name FROM pragma_table_info(?1,?2)")) {
+      query.bind(1, key.child().name()).bind(2, database).forEach(row -> columns.add(row.text(0)));
+    }
+    return !columns.isEmpty()
+        && columns.containsAll(key.child().shape().keyColumns())
+        && columns.containsAll(key.from().stream().map(names(key.child())::get).toList());
+  }
+
+  /** The keys of the rows in a database whose reference has one of these values. */
+  List<List<SqliteValue>> children(String database, Declared key, List<List<SqliteValue>> parents)
       throws SQLException {
     List<List<SqliteValue>> found = new ArrayList<>();
     int width = key.from().size();
@@ -179,9 +194,10 @@ final class DeclaredForeignKeys implements AutoCloseable {
           new CastQuery(
               connection,
               p ->
-                  "SELECT %s FROM main.%s WHERE %s IN (SELECT * FROM (VALUES %s))"
+                  "SELECT %s FROM %s.%s WHERE %s IN (SELECT * FROM (VALUES %s))"
                       .formatted(
                           keyNames.stream().map(Sql::quote).collect(Collectors.joining(",")),
+                          database,
                           Sql.quote(key.child().name()),
                           columns(key.child(), key.from()),
                           IntStream.range(0, some.size())

@@ -28,6 +28,10 @@ final class LoggedAgain {
 
   private final Set<Row> documents = new HashSet<>();
   private final Set<RowKey> pending = new HashSet<>();
+
+  /** The pending keys that only repairs have written in this transaction. */
+  private final Set<RowKey> repairs = new HashSet<>();
+
   private boolean sends = true;
 
   /**
@@ -38,11 +42,19 @@ final class LoggedAgain {
     Row(TableSchema table, List<SqliteValue> key, boolean resent) {
       this(table, key, resent, null);
     }
+  }
 
-    /** Without the delete mark, the application's next row under the key would be a patch of it. */
-    boolean isDeleted() throws SQLException {
-      return merged != null && merged.find(key) == null;
+  /** Without a delete mark, the application's next row under the key would be a patch of it. */
+  private String mark(Row row) throws SQLException {
+    TableWriter merged = row.merged();
+    if (merged == null) {
+      return HookSql.MARK;
     }
+    boolean deleted = merged.find(row.key()) == null;
+    if (repairs.contains(merged.rowKey(row.key()))) {
+      return deleted ? HookSql.REPAIR_DELETE_MARK : HookSql.REPAIR_MARK;
+    }
+    return deleted ? HookSql.DELETE_MARK : HookSql.MARK;
   }
 
   LoggedAgain(SchemaTracker<?> tracker) {
@@ -53,13 +65,22 @@ final class LoggedAgain {
     rows.clear();
     documents.clear();
     pending.clear();
+    repairs.clear();
   }
 
   /** The key also counts as pending for the rest of this transaction. */
-  void addPending(TableWriter table, List<SqliteValue> key, RowKey canonical) {
+  void addPending(TableWriter table, List<SqliteValue> key, RowKey canonical, boolean repair) {
     if (pending.add(canonical)) {
       rows.add(new Row(table.schema(), key, false, table));
+      repairs.add(canonical);
     }
+    if (!repair) {
+      repairs.remove(canonical);
+    }
+  }
+
+  boolean isRepair(RowKey key) {
+    return repairs.contains(key);
   }
 
   boolean hasPending() {
@@ -116,11 +137,8 @@ final class LoggedAgain {
       CanonicalKey keys = new CanonicalKey(row.table(), tracker.tables().schema().encoding());
       merging.wroteUnknown(keys.keyHash(keys.encode(row.key())));
       long number = row.table().id() + (row.resent() ? HookSql.RESENT : 0);
-      int arity = row.key().size();
       try (CastQuery insert =
-          row.isDeleted()
-              ? ChangeLog.deletion(connection, number, arity)
-              : ChangeLog.insertion(connection, number, arity)) {
+          ChangeLog.insertion(connection, mark(row), number, row.key().size())) {
         StandbyTrigger.bypass(connection, insert.bind(row.key())::update);
       }
     }

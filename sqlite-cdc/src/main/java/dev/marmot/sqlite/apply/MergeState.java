@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
@@ -15,12 +16,15 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +48,16 @@ public final class MergeState {
   private @Nullable DeclaredForeignKeys foreignKeys;
   private MergePolicy committed;
 
+  /** Thread-safe. */
+  private final Map<String, Conflict> lastNotUndone = new ConcurrentSkipListMap<>();
+
   // Of the present transaction.
   private MergePolicy policy;
   private AppliedRows rows = new AppliedRows();
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
   private final Set<Long> invalid = new HashSet<>();
+  private final List<Conflict> notUndone = new ArrayList<>();
   private boolean invalidates;
 
   MergeState(
@@ -82,6 +90,7 @@ public final class MergeState {
     lost.clear();
     rebased.clear();
     invalid.clear();
+    notUndone.clear();
     invalidates = false;
     if (newest.isEmpty()) {
       rows.addUnknownRows();
@@ -190,6 +199,15 @@ public final class MergeState {
     return rebased;
   }
 
+  List<Conflict> notUndone() {
+    return notUndone;
+  }
+
+  /** Of each table, the last write since the start that could not be undone. Thread-safe. */
+  public List<Conflict> lastNotUndone() {
+    return List.copyOf(lastNotUndone.values());
+  }
+
   public Set<Long> leftOut() {
     return leftOut;
   }
@@ -208,6 +226,7 @@ public final class MergeState {
             memory.meta(MergePolicy.KEY, policy.text());
           }
           committed = policy;
+          notUndone.forEach(entry -> lastNotUndone.put(entry.losing().table(), entry));
           if (images != null) {
             images.committed(
                 new BeforeImages.Commit(state, policy, rows, lost, rebased, invalid, invalidates));

@@ -12,6 +12,8 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.patch.PolicyRule;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
@@ -70,8 +72,7 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
   @Override
   public List<Orphan> childrenOf(List<RowImage> parents) {
     List<Orphan> found = new ArrayList<>();
-    parents.stream()
-        .collect(Collectors.groupingBy(RowImage::table, TreeMap::new, Collectors.toList()))
+    byTable(parents)
         .forEach(
             (table, rows) ->
                 keys().to(table).stream()
@@ -88,7 +89,8 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
         parent ->
             at(key.to(), parent, key.parent()).ifPresent(values -> byValues.put(values, parent)));
     TableWriter table = Objects.requireNonNull(in.side().tables().named(key.child().name()));
-    for (List<SqliteValue> childKey : keys().children(key, List.copyOf(byValues.keySet()))) {
+    for (List<SqliteValue> childKey :
+        keys().children("main", key, List.copyOf(byValues.keySet()))) {
       StoredRow stored = childKey.contains(SqliteValue.Null.NULL) ? null : table.find(childKey);
       if (stored != null && stored.whole()) {
         RowImage child = table.image(stored, table.keys().keyHash(table.keys().encode(childKey)));
@@ -99,6 +101,51 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
         }
       }
     }
+  }
+
+  @Override
+  public List<Integer> references(RowImage child) {
+    return keys().from(child.table()).stream().flatMap(key -> key.from().stream()).toList();
+  }
+
+  @Override
+  public List<RowImage> arrivingChildrenOf(List<RowImage> parents) {
+    Map<Long, RowImage> found = new LinkedHashMap<>();
+    List<RowImage> level = parents;
+    while (!level.isEmpty()) {
+      List<RowImage> next = new ArrayList<>();
+      byTable(level)
+          .forEach(
+              (table, rows) ->
+                  keys().to(table).stream()
+                      .flatMap(key -> in.open().get(WHAT, () -> arriving(key, rows)).stream())
+                      .filter(child -> found.putIfAbsent(child.keyHash(), child) == null)
+                      .filter(RowImage::tombstone)
+                      .forEach(next::add));
+      level = next;
+    }
+    return List.copyOf(found.values());
+  }
+
+  private List<RowImage> arriving(DeclaredForeignKeys.Declared key, List<RowImage> parents)
+      throws SQLException {
+    List<RowImage> found = new ArrayList<>();
+    List<List<SqliteValue>> values =
+        parents.stream().flatMap(parent -> at(key.to(), parent, key.parent()).stream()).toList();
+    if (keys().existsIn(Sql.SNAPSHOT, key)) {
+      for (List<SqliteValue> child : keys().children(Sql.SNAPSHOT, key, values)) {
+        if (!child.contains(SqliteValue.Null.NULL)) {
+          RowImage absent = tombstone(key.child(), child);
+          found.add(tx.row(absent).stored().orElse(absent));
+        }
+      }
+    }
+    return found;
+  }
+
+  private static Map<String, List<RowImage>> byTable(List<RowImage> rows) {
+    return rows.stream()
+        .collect(Collectors.groupingBy(RowImage::table, TreeMap::new, Collectors.toList()));
   }
 
   @Override
@@ -125,30 +172,30 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
   /** A tombstone of the row that a reference to a primary key names. */
   private RowImage parent(DeclaredForeignKeys.Declared key, List<SqliteValue> values)
       throws SQLException {
-    TableWriter table = Objects.requireNonNull(in.side().tables().named(key.parent().name()));
     OptionalLong rowid =
         key.parent().keyKind() == TableSchema.KeyKind.ROWID_ALIAS
             ? KeyReference.keyIn(values.get(0))
             : OptionalLong.empty();
-    List<SqliteValue> named =
-        rowid.isPresent() ? List.of(new SqliteValue.Int(rowid.getAsLong())) : values;
-    return new RowImage(
-        key.parent().shape(),
-        named,
-        List.of(),
-        true,
-        false,
-        table.keys().keyHash(table.keys().encode(named)));
+    return tombstone(
+        key.parent(), rowid.isPresent() ? List.of(new SqliteValue.Int(rowid.getAsLong())) : values);
+  }
+
+  private RowImage tombstone(TableSchema table, List<SqliteValue> key) throws SQLException {
+    CanonicalKey keys = Objects.requireNonNull(in.side().tables().named(table.name())).keys();
+    return new RowImage(table.shape(), key, List.of(), true, false, keys.keyHash(keys.encode(key)));
   }
 
   private Orphan orphan(DeclaredForeignKeys.Declared key, RowImage child, RowImage parent)
       throws SQLException {
-    List<SqliteValue> replacement = Collections.nCopies(key.from().size(), SqliteValue.Null.NULL);
-    Remedy remedy = key.nullable() ? Remedy.REPLACE : Remedy.DELETE;
+    List<SqliteValue> replacement =
+        Collections.nCopies(key.nullable() ? key.from().size() : 0, SqliteValue.Null.NULL);
+    Remedy remedy = key.nullable() ? Remedy.CLEAR : Remedy.DELETE;
     if (state().policy().says(PolicyRule.Kind.REPORT, child.table())) {
       remedy = Remedy.REPORT;
     } else if (key.onDelete().equals("CASCADE")) {
-      remedy = Remedy.CASCADE;
+      remedy = Remedy.DELETE;
+    } else if (key.onDelete().equals("SET NULL") && key.nullable()) {
+      remedy = Remedy.REPLACE;
     } else if (key.onDelete().equals("SET DEFAULT")) {
       List<SqliteValue> defaults = defaults(key);
       if (!defaults.isEmpty() && keys().hasParent(key, defaults)) {
@@ -156,7 +203,8 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
         replacement = defaults;
       }
     }
-    return new Orphan(child, parent, key.from(), key.toPrimaryKey(), remedy, replacement);
+    return new Orphan(
+        child, parent, key.from(), key.toPrimaryKey(), key.cascadesUpdates(), remedy, replacement);
   }
 
   private List<SqliteValue> defaults(DeclaredForeignKeys.Declared key) throws SQLException {

@@ -8,10 +8,15 @@ import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
+import dev.marmot.sqlite.patch.TableRules;
+import dev.marmot.sqlite.schema.SqlTokens;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,6 +70,11 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public boolean policyMerges(String table) {
+    return state.merges(table) && !tx.hasOneWriter();
+  }
+
+  @Override
   public boolean isCopy() {
     return !in.side().again().sends();
   }
@@ -89,7 +100,35 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public Optional<ColumnGroups> groups(ReplicaRow row) {
-    return ask(rows -> rows.groups(row.image().table()));
+    return rules(row).map(rules -> rules.groups(state.policy(), in.side().options()));
+  }
+
+  private Optional<TableRules> rules(ReplicaRow row) {
+    return row instanceof TableRow stored && stored.table().documents().isEmpty()
+        ? Optional.of(in.open().get("read the schema", stored.table()::rules))
+        : Optional.empty();
+  }
+
+  @Override
+  public boolean violatesCheck(ReplicaRow row) {
+    return rules(row)
+        .filter(rules -> in.open().get("check a row", () -> rules.violatesCheck(row.image())))
+        .isPresent();
+  }
+
+  @Override
+  public boolean mayCheckDifferently(ReplicaRow row) {
+    SchemaTracker<?> tracker = in.side().tracker();
+    if (!(row instanceof TableRow stored) || tracker.known().isEmpty()) {
+      return false;
+    }
+    long id = stored.table().schema().identity();
+    MigratedTable here = tracker.known().get().tables().get(id);
+    MigratedTable there = tracker.ordered().tables().get(id);
+    return here != null
+        && there != null
+        && !here.sql().equals(there.sql())
+        && SqlTokens.of(here.sql() + " " + there.sql()).stream().anyMatch(it -> it.is("CHECK"));
   }
 
   private interface Question<T> {
@@ -172,13 +211,34 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public Optional<List<SqliteValue>> newKey(ReplicaRow row) {
+    return recall(row, rows -> rows.newKey(row.image()));
+  }
+
+  @Override
+  public boolean isInFlight(ReplicaRow row) {
+    return recall(row, rows -> rows.onlyVersionAfter(row.image(), covered))
+        .filter(row.image()::sameContent)
+        .isPresent();
+  }
+
+  @Override
   public boolean mayInsert(ReplicaRow row, boolean existed) {
+    return inserts(row, existed, () -> hasInserts(row));
+  }
+
+  @Override
+  public boolean inserts(ReplicaRow row, boolean existed) {
+    return inserts(row, existed, () -> false);
+  }
+
+  private boolean inserts(ReplicaRow row, boolean existed, Supplier<Boolean> withoutHistory) {
     if (hasLostLocalWrites(row)) {
       return false;
     }
     return recall(row, rows -> Optional.of(rows.sendsInsert(row.image(), covered))).orElse(false)
         || recall(row, rows -> rows.inserts(row.image(), covered, existed))
-            .orElseGet(() -> hasInserts(row));
+            .orElseGet(withoutHistory);
   }
 
   /**
@@ -234,9 +294,37 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public void send(ReplicaRow row) {
+    send(row, false);
+  }
+
+  @Override
+  public void sendRepair(ReplicaRow row) {
+    send(row, true);
+  }
+
+  private void send(ReplicaRow row, boolean repair) {
     if (row instanceof TableRow stored && !isCopy()) {
-      in.side().again().addPending(stored.table(), row.image().key(), stored.key());
+      in.side().again().addPending(stored.table(), row.image().key(), stored.key(), repair);
     }
+  }
+
+  @Override
+  public boolean isRepair(ReplicaRow row) {
+    if (!(row instanceof TableRow stored)) {
+      return false;
+    }
+    boolean now = in.side().again().isPending(stored.key());
+    if (now && !in.side().again().isRepair(stored.key())) {
+      return false;
+    }
+    return stored.logged().isEmpty()
+        ? now
+        : recall(row, rows -> rows.onlyRepairs(row.image(), covered)).orElse(false);
+  }
+
+  @Override
+  public void notUndone(Conflict conflict) {
+    state.notUndone().add(conflict);
   }
 
   @Override
@@ -255,6 +343,13 @@ final class SqliteMerging implements MergeTarget {
   public void replaceConflict(Conflict conflict) {
     RowKey key = tx.key(conflict.losing());
     in.open().run("log a conflict", () -> in.kept().conflicts().replace(key, conflict));
+  }
+
+  @Override
+  public boolean logUnlessTaken(Conflict conflict) {
+    RowKey key = tx.key(conflict.losing());
+    return in.open()
+        .get("log a conflict", () -> in.kept().conflicts().addUnlessTaken(key, conflict));
   }
 
   @Override

@@ -296,6 +296,10 @@ public final class SqliteTransaction implements ApplyTransaction {
     return next.toState();
   }
 
+  boolean hasOneWriter() {
+    return next.writers.hasOneWriter();
+  }
+
   @Override
   public boolean hasUnsent() {
     return open.get(

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.document.DocumentHashes;
+import dev.marmot.sqlite.patch.TableRules;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -62,6 +63,8 @@ public final class TableWriter implements AutoCloseable {
   private final int together;
   private final TriggerSuspension triggers;
   private final Optional<DocumentHashes> documents;
+  private final String encoding;
+  private @Nullable TableRules rules;
 
   /**
    * @param mostBytes stored rows with more bytes are not read
@@ -76,6 +79,7 @@ public final class TableWriter implements AutoCloseable {
       throws SQLException {
     this.connection = connection;
     this.schema = schema;
+    this.encoding = encoding;
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
     this.reader = new RowReader(connection, schema, mostBytes);
@@ -137,6 +141,14 @@ public final class TableWriter implements AutoCloseable {
 
   public UniqueColumns unique() {
     return unique;
+  }
+
+  /** Only for an ordinary table. */
+  TableRules rules() throws SQLException {
+    if (rules == null) {
+      rules = new TableRules(connection, schema, encoding);
+    }
+    return rules;
   }
 
   ReferenceColumns references() {
@@ -342,6 +354,9 @@ public final class TableWriter implements AutoCloseable {
     move.close();
     references.close();
     unique.close();
+    if (rules != null) {
+      rules.close();
+    }
     if (documents.isPresent()) {
       documents.get().close();
     }

@@ -137,12 +137,8 @@ public final class ChangeLog implements AutoCloseable {
     return insertion(connection, HookSql.MARK, table, arity);
   }
 
-  /** The same as if the application had deleted them. */
-  public static CastQuery deletion(Connection connection, long table, int arity) {
-    return insertion(connection, HookSql.DELETE_MARK, table, arity);
-  }
-
-  private static CastQuery insertion(Connection connection, String mark, long table, int arity) {
+  /** The same with one of the marks of {@link HookSql}. */
+  public static CastQuery insertion(Connection connection, String mark, long table, int arity) {
     String columns =
         IntStream.range(0, arity).mapToObj(i -> ",k" + i).collect(Collectors.joining());
     return new CastQuery(
@@ -264,6 +260,10 @@ public final class ChangeLog implements AutoCloseable {
   public enum Effect {
     WRITTEN,
     DELETED,
+    /** Marmot has written it, to resolve a conflict. */
+    REPAIRED,
+    /** Marmot has deleted it, to resolve a conflict. */
+    REMOVED,
     /** Another node's write has replaced all that was written here up to then. */
     LOST
   }
@@ -272,6 +272,12 @@ public final class ChangeLog implements AutoCloseable {
     long mark = row.number(3 + width);
     if (mark < -HookSql.DELETED) {
       return Effect.LOST;
+    }
+    if (mark < -HookSql.DELETED / 2) {
+      return Effect.REPAIRED;
+    }
+    if (mark >= HookSql.DELETED * 3 / 2) {
+      return Effect.REMOVED;
     }
     return cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2
         ? Effect.DELETED
@@ -301,6 +307,11 @@ public final class ChangeLog implements AutoCloseable {
     /** Whether an INSERT made it. */
     public boolean inserted() {
       return table < 0;
+    }
+
+    /** Whether an UPDATE or DELETE made it. */
+    public boolean isUpdate() {
+      return table > 0 && table < HookSql.RESENT;
     }
 
     /** Whether an INSERT made it for which SQLite chose the declared key. */

@@ -40,6 +40,7 @@ final class RowDecoder {
   private final List<SqliteValue> values = new ArrayList<>();
   private final List<Integer> changed = new ArrayList<>();
   private final List<SqliteValue> former = new ArrayList<>();
+  private final List<SqliteValue> newKey = new ArrayList<>();
   private long valuesRead;
 
   RowDecoder(byte[] raw) {
@@ -112,6 +113,7 @@ final class RowDecoder {
     int kind = 0;
     changed.clear();
     former.clear();
+    newKey.clear();
     key.clear();
     values.clear();
     int outer = in.pushLimit(in.readRawVarint32());
@@ -130,6 +132,7 @@ final class RowDecoder {
         case (Row.KIND_FIELD_NUMBER << 3) | VARINT -> kind = in.readUInt32();
         case (Row.CHANGED_FIELD_NUMBER << 3) | VARINT -> changed.add(in.readUInt32());
         case (Row.FORMER_FIELD_NUMBER << 3) | BYTES -> former.add(value());
+        case (Row.NEW_KEY_FIELD_NUMBER << 3) | BYTES -> newKey.add(value());
         default -> skip(in, tag);
       }
     }
@@ -155,19 +158,19 @@ final class RowDecoder {
     for (int i = 0; i < changed.size(); i++) {
       fits &= changed.get(i) >>> 1 < values.size();
     }
-    if (!fits) {
+    if (!fits || (!newKey.isEmpty() && newKey.size() != key.size())) {
       throw new CodecException(
           "cannot decode a row of table %s: its kind or its changed columns do not fit it; it must be fetched again"
               .formatted(shape.table()));
     }
-    if (changed.isEmpty()) {
+    if (changed.isEmpty() && newKey.isEmpty()) {
       return Edit.of(KINDS.get(kind));
     }
     List<Edit.Former> all = new ArrayList<>(changed.size());
     for (int i = 0; i < changed.size(); i++) {
       all.add(new Edit.Former(changed.get(i) >>> 1, former.get(i), (changed.get(i) & 1) != 0));
     }
-    return new Edit(KINDS.get(kind), all);
+    return new Edit(KINDS.get(kind), all, newKey);
   }
 
   /** Most keys are one value, which needs no array. */

@@ -51,7 +51,7 @@ final class RowEncoder {
   }
 
   private static long size(Edit edit) {
-    long size = size(edit.kind() != Edit.Kind.NONE);
+    long size = size(edit.kind() != Edit.Kind.NONE) + size(edit.newKey());
     for (int i = 0; i < edit.former().size(); i++) {
       Edit.Former former = edit.former().get(i);
       size +=
@@ -114,6 +114,7 @@ final class RowEncoder {
     for (int i = 0; i < former.size(); i++) {
       write(out, Row.FORMER_FIELD_NUMBER, former.get(i).value());
     }
+    write(out, Row.NEW_KEY_FIELD_NUMBER, row.edit().newKey());
   }
 
   private static void write(CodedOutputStream out, int number, List<SqliteValue> values)

@@ -49,6 +49,12 @@ public final class HookSql {
 
   public static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
 
+  /** The {@code mark} of a repair. Format 3 reads it as that of an ordinary write. */
+  public static final String REPAIR_MARK = "((" + MARK + ")&4294967295)-" + DELETED;
+
+  /** The same for a delete. */
+  public static final String REPAIR_DELETE_MARK = "(" + MARK + ")+" + 2 * DELETED;
+
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
 

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * aliases of {@link DifferenceColumns}. Immutable; pure text.
  */
 final class DifferenceSql {
-  static final String SNAPSHOT = "__marmot_snapshot";
+  static final String SNAPSHOT = Sql.SNAPSHOT;
   static final int DELETE = 0;
   static final int CHANGE = 1;
   static final int INSERT = 2;

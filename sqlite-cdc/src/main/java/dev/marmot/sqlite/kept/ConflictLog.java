@@ -174,6 +174,11 @@ public final class ConflictLog implements AutoCloseable {
     return images.stream().anyMatch(it -> it.values().equals(conflict.losing().values()));
   }
 
+  /** Adds an entry; false if one with its identity has another image. */
+  public boolean addUnlessTaken(RowKey key, Conflict conflict) throws SQLException {
+    return insert(key, conflict, conflict.position()) || hasImage(conflict, conflict.position());
+  }
+
   /** Adds an entry at the nearest earlier position at which none has its identity. */
   public void addBefore(RowKey key, Conflict conflict) throws SQLException {
     long position = conflict.position() - 1;

@@ -51,7 +51,7 @@ public final class HeldRows implements AutoCloseable {
         new Query(
             connection,
             COLUMNS
-                + " FROM main.__marmot_held WHERE rowid<?1 AND origin=?2 AND reason=?3 ORDER BY rowid DESC LIMIT 1");
+                + " FROM main.__marmot_held WHERE rowid<?1 AND (origin=?2 AND reason=?3 OR reason=?4) ORDER BY rowid DESC LIMIT 1");
     add =
         new Query(
             connection, "INSERT OR REPLACE INTO main.__marmot_held VALUES(?1,?2,?3,?4,?5,?6)");
@@ -145,7 +145,7 @@ public final class HeldRows implements AutoCloseable {
     return found;
   }
 
-  /** The newest row before this id that waits for the origin. */
+  /** The newest row before this id that waits for the origin, or is contested. */
   public Optional<Held> waitingBefore(long id, int origin) throws SQLException {
     List<Held> found = new ArrayList<>(1);
     if (any) {
@@ -153,6 +153,7 @@ public final class HeldRows implements AutoCloseable {
           .bind(1, id)
           .bind(2, origin)
           .bind(3, Held.WAITING)
+          .bind(4, Held.CONTESTED)
           .forEach(row -> found.add(held(row)));
     }
     return found.stream().findFirst();

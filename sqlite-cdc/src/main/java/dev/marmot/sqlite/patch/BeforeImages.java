@@ -184,7 +184,7 @@ public final class BeforeImages {
 
   /** The memory as the applier sees it through its connection. */
   public RememberedRows remembered(LogView view) {
-    return new RememberedRows(this, versions, view, options);
+    return new RememberedRows(this, versions, view);
   }
 
   /**

@@ -22,6 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -29,7 +31,8 @@ import java.util.stream.Stream;
  * What the declaration of a table ties together. All names are in lower case. Immutable.
  *
  * @param columns the stored ones outside the key
- * @param tied the columns of each CHECK and each composite foreign key
+ * @param tied the columns of each CHECK, composite foreign key and polymorphic reference
+ * @param checked the columns of all CHECKs
  * @param unique the columns on which UNIQUE indexes depend
  * @param references the columns of all foreign keys
  * @param integers the columns with INTEGER affinity
@@ -38,9 +41,13 @@ public record ColumnTies(
     TableSchema table,
     List<String> columns,
     List<Set<String>> tied,
+    Set<String> checked,
     Set<String> unique,
     Set<String> references,
     Set<String> integers) {
+  private static final Pattern TYPE_COLUMN =
+      Pattern.compile("(?<django>.*)content_type_id|(?<name>.+)_type");
+
   public static ColumnTies read(Connection connection, TableSchema table) throws SQLException {
     Map<Long, Set<String>> foreignKeys = new TreeMap<>();
     try (Query query =
@@ -54,19 +61,41 @@ public record ColumnTies(
                       .add(Sql.fold(row.text(1))));
     }
     List<Set<String>> tied = new ArrayList<>(foreignKeys.values());
-    tied.addAll(checks(TableText.parse(text(connection, table))));
+    List<Set<String>> checks = checks(TableText.parse(text(connection, table)));
+    tied.addAll(checks);
     DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
     List<String> columns = table.columns().stream().map(Sql::fold).toList();
+    tied.addAll(polymorphicReferences(columns));
     return new ColumnTies(
         table,
         columns,
         tied,
+        checks.stream().flatMap(Set::stream).collect(Collectors.toSet()),
         table.uniqueIndexes().stream()
             .flatMap(index -> index.columns().stream())
             .map(Sql::fold)
             .collect(Collectors.toSet()),
         foreignKeys.values().stream().flatMap(Set::stream).collect(Collectors.toSet()),
         columns.stream().filter(declared::isInteger).collect(Collectors.toSet()));
+  }
+
+  /**
+   * The pairs of a type and a key: {@code NAME_type} with {@code NAME_id} in Rails and Laravel, and
+   * Django's {@code content_type_id} with {@code object_id} or {@code object_pk}.
+   */
+  private static List<Set<String>> polymorphicReferences(List<String> columns) {
+    List<Set<String>> pairs = new ArrayList<>();
+    for (String column : columns) {
+      Matcher type = TYPE_COLUMN.matcher(column);
+      if (type.matches()) {
+        (type.group("django") == null
+                ? Stream.of(type.group("name") + "_id")
+                : Stream.of("object_id", "object_pk").map(key -> type.group("django") + key))
+            .filter(columns::contains)
+            .forEach(key -> pairs.add(Set.of(column, key)));
+      }
+    }
+    return pairs;
   }
 
   /** The table's CREATE statement. */

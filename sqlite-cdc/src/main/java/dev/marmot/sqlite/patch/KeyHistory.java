@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 140;
+  private static final int KEY_BYTES = 148;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -43,6 +43,7 @@ final class KeyHistory {
   private long bytes = KEY_BYTES;
   private long newest;
   private boolean deleted;
+  private boolean updated;
 
   // The captured versions. A bulk write has one for each key, and that one needs no objects.
   private List<Sent> several = List.of();
@@ -55,6 +56,7 @@ final class KeyHistory {
   private long insert;
   private long reinsert;
   private long resend;
+  private long write;
 
   KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
     this.table = table;
@@ -118,19 +120,29 @@ final class KeyHistory {
     return deleted;
   }
 
+  /** Whether the newest write is an application's UPDATE. */
+  boolean isUpdated() {
+    return updated;
+  }
+
   /** The next change log row of the key. */
   void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {
     if (effect == ChangeLog.Effect.LOST) {
       forgetWrites();
+      write = seq;
     } else if (cause.resent() || cause.withdrawn()) {
       resend = seq;
+      write = seq;
       forgetImages(); // other nodes may have another row
     } else {
-      boolean delete = effect == ChangeLog.Effect.DELETED;
+      boolean delete = effect == ChangeLog.Effect.DELETED || effect == ChangeLog.Effect.REMOVED;
+      boolean repair = effect == ChangeLog.Effect.REPAIRED || effect == ChangeLog.Effect.REMOVED;
+      write = repair ? write : seq;
       insert = cause.inserted() ? seq : insert;
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
     }
+    updated = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate();
     newest = seq;
   }
 
@@ -198,10 +210,12 @@ final class KeyHistory {
   }
 
   private void forgetWrites() {
+    updated = false;
     deleted = false;
     insert = 0;
     reinsert = 0;
     resend = 0;
+    write = newest;
     forgetImages();
   }
 
@@ -225,6 +239,11 @@ final class KeyHistory {
     List<Sent> sent = versions();
     int last = lastIndex(sent, maxSeq);
     return unpack(last < 0 ? before : sent.get(last).image());
+  }
+
+  int versionsAfter(long maxSeq) {
+    List<Sent> sent = versions();
+    return sent.size() - 1 - lastIndex(sent, maxSeq);
   }
 
   /** Applies the change sets in a range of the change log to a row. */
@@ -263,9 +282,19 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
-  /** The same for a request of Marmot's to send the row. */
+  /** Whether an INSERT or REPLACE follows this change log row. */
+  boolean insertedAfter(long seq) {
+    return insert > seq;
+  }
+
+  /** Like {@link #insertsAfter}, for a request of Marmot's to send the row. */
   boolean resendsAfter(long maxSeq) {
     return resend > covered(maxSeq);
+  }
+
+  /** Whether all writes that those change sets do not have are repairs. */
+  boolean onlyRepairsAfter(long maxSeq) {
+    return newest > write && write <= covered(maxSeq);
   }
 
   private long covered(long maxSeq) {

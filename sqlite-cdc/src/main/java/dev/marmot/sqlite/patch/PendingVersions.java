@@ -5,6 +5,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,6 +175,31 @@ final class PendingVersions {
       history.sent(captured, 0, null, false); // earlier writes may be in flight
     }
     return history;
+  }
+
+  /**
+   * The key that an UPDATE has given a row which is gone; empty if it was deleted, or another row
+   * has been inserted there since. The trigger logs the new key just before the old one.
+   */
+  List<SqliteValue> newKey(LogView view, KeyHistory gone) throws SQLException {
+    List<SqliteValue> key = new ArrayList<>();
+    TrackedTable table = gone.table();
+    if (gone.isUpdated()) {
+      view.log()
+          .tailWithCauses(
+              gone.newest() - 2,
+              (seq, number, cause, row) -> {
+                if (seq < gone.newest() && cause.table() == table.schema().id()) {
+                  key.addAll(view.log().key(row, RowReader.keyArity(table.schema())));
+                }
+                return false;
+              });
+    }
+    KeyHistory there =
+        key.isEmpty() || key.contains(SqliteValue.Null.NULL) ? null : keys.get(table.keyHash(key));
+    return there == null || there.keyHash() == gone.keyHash() || there.insertedAfter(gone.newest())
+        ? List.of()
+        : key;
   }
 
   /** A capture begins after this change log row. */

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.SqliteValue;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -18,31 +18,20 @@ public final class RememberedRows {
   private final BeforeImages images;
   private final PendingVersions versions;
   private final LogView view;
-  private final StoreOptions options;
 
-  RememberedRows(
-      BeforeImages images, PendingVersions versions, LogView view, StoreOptions options) {
+  RememberedRows(BeforeImages images, PendingVersions versions, LogView view) {
     this.images = images;
     this.versions = versions;
     this.view = view;
-    this.options = options;
   }
 
   private <T> Optional<T> ask(RowImage row, Function<KeyHistory, @Nullable T> question)
       throws SQLException {
-    return images.locked(
-        () ->
-            Optional.ofNullable(
-                    versions.get(versions.table(view, view.number(row.table())), row.keyHash()))
-                .map(question));
+    return images.locked(() -> Optional.ofNullable(history(row)).map(question));
   }
 
-  /** Empty for a table that is not an ordinary one. */
-  public Optional<ColumnGroups> groups(String table) throws SQLException {
-    return images.locked(
-        () ->
-            Optional.ofNullable(versions.table(view, view.number(table)))
-                .map(it -> it.groups(images.policy(), options)));
+  private @Nullable KeyHistory history(RowImage row) throws SQLException {
+    return versions.get(versions.table(view, view.number(row.table())), row.keyHash());
   }
 
   /**
@@ -64,6 +53,23 @@ public final class RememberedRows {
     return ask(row, history -> history.hasSent(maxSeq)).orElse(false);
   }
 
+  /** The version that is on its way after those change sets, if there is exactly one. */
+  public Optional<RowImage> onlyVersionAfter(RowImage row, long maxSeq) throws SQLException {
+    return ask(
+        row, history -> history.versionsAfter(maxSeq) == 1 ? history.at(Long.MAX_VALUE) : null);
+  }
+
+  /** The key that a pending UPDATE has given a row which is gone from the file. */
+  public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
+    return images.locked(
+        () -> {
+          KeyHistory history = history(row);
+          return Optional.of(
+                  history == null ? List.<SqliteValue>of() : versions.newKey(view, history))
+              .filter(key -> !key.isEmpty());
+        });
+  }
+
   /** Whether a whole row is known to be on its way after the change sets up to a change log row. */
   public boolean sendsWhole(RowImage row, long maxSeq) throws SQLException {
     return ask(row, history -> history.sendsWholeAfter(maxSeq)).orElse(false);
@@ -82,6 +88,11 @@ public final class RememberedRows {
     return ask(
         row,
         history -> history.reinsertsAfter(maxSeq) || (!existed && history.insertsAfter(maxSeq)));
+  }
+
+  /** Whether those writes are all repairs; empty if the key has no history. */
+  public Optional<Boolean> onlyRepairs(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.newest() <= maxSeq || history.onlyRepairsAfter(maxSeq));
   }
 
   /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */

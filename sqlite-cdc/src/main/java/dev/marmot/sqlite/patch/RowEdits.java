@@ -69,6 +69,14 @@ public final class RowEdits {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
       } else if (allowed) {
         edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
+        edited = history != null && history.onlyRepairsAfter(afterSeq) ? repair(edited) : edited;
+      }
+      if (history != null
+          && row.tombstone()
+          && edited.edit().kind() != Edit.Kind.NONE
+          && history.isUpdated()) {
+        Edit edit = new Edit(edited.edit().kind(), List.of(), versions.newKey(view, history));
+        edited = edited.edited(edit, edited.over());
       }
       if (history != null) {
         versions.sent(history, edited, !row.over());
@@ -114,6 +122,11 @@ public final class RowEdits {
         row.edited(
             history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
     return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
+  }
+
+  /** A whole row could not yield, so it travels as an update and is not marked. */
+  private static RowImage repair(RowImage row) {
+    return row.edit().isPatch() || row.edit().replaces() ? row.asRepair() : row;
   }
 
   /** The row without the writes that this capture takes; null if it is not known. */

@@ -31,6 +31,9 @@ public final class Sql {
 
   private static final Set<String> COLLATIONS = Set.of("binary", "nocase", "rtrim");
 
+  /** The name under which an installation attaches its snapshot to the write connection. */
+  public static final String SNAPSHOT = OWN_PREFIX + "snapshot";
+
   private Sql() {}
 
   /** Whether every SQLite has this collation. */

@@ -25,6 +25,10 @@ import java.util.stream.IntStream;
 final class LosingRows {
   private static final long MOST_BYTES = 1 << 20;
 
+  /** An entry of these reasons names columns only if its row has stayed. */
+  private static final Set<Conflict.Reason> ROW_STAYS =
+      Set.of(Conflict.Reason.OVERWRITTEN, Conflict.Reason.ORPHANED, Conflict.Reason.UNDONE);
+
   private LosingRows() {}
 
   private static Optional<TableSchema> table(DatabaseSchema schema, RowImage image) {
@@ -67,8 +71,7 @@ final class LosingRows {
       throws SQLException {
     RowImage losing = conflict.losing();
     // The other columns of a merged row have not lost, and may have newer values.
-    List<String> lost =
-        conflict.reason() == Conflict.Reason.OVERWRITTEN ? conflict.lostColumns() : List.of();
+    List<String> lost = ROW_STAYS.contains(conflict.reason()) ? conflict.lostColumns() : List.of();
     TableSchema table =
         table(schema, losing)
             .filter(found -> losing.tombstone() || found.columns().equals(losing.shape().columns()))

@@ -321,6 +321,10 @@ record StoreSides(
     List<String> warnings = new ArrayList<>(dropped.stream().toList());
     Warnings.keysWithNull(capture.keysWithNull(), warnings);
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
+    write.merging().lastNotUndone().forEach(entry -> warnings.add(Warnings.notUndone(entry)));
+    if (schema.isEmpty() && beforeImages.isActive()) {
+      warnings.add(Warnings.NO_BEFORE_IMAGES);
+    }
     Warnings.largeKeys(capture.largeKeys(), warnings);
     Warnings.heldBack(notSent, maxRowBytes, warnings);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.store;
 
 import static java.util.stream.Collectors.toList;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.apply.TriggerSuspension.Passed;
 import dev.marmot.sqlite.db.Query;
@@ -24,6 +25,10 @@ import java.util.stream.Collectors;
 final class Warnings {
   private static final int MESSAGES_PER_KIND = 20;
 
+  static final String NO_BEFORE_IMAGES =
+      "updates do not merge under --replicate-schema off: they replace whole rows, so concurrent"
+          + " updates and increments are lost; turn it on, or run `marmot policy add overwrite '*'`";
+
   private Warnings() {}
 
   /** The application dropped our tables. */
@@ -35,6 +40,17 @@ final class Warnings {
         + " rejected rows and conflict log are gone. Compare with marmot verify; to take the"
         + " cluster's rows instead, stop this node and start it with --adopt; a restart clears"
         + " this warning";
+  }
+
+  /** A write has lost a conflict, and the row's former values were refused, too. */
+  static String notUndone(Conflict entry) {
+    return "table %s: a write that lost a conflict at position %d could not be undone, so %s; see `marmot conflicts`; a restart clears this warning"
+        .formatted(
+            entry.losing().table(),
+            entry.position(),
+            entry.reason() == Conflict.Reason.ORPHANED
+                ? "its row has lost its parent"
+                : "its row was moved to the conflict log");
   }
 
   /** Changes by table whose key holds a NULL. */

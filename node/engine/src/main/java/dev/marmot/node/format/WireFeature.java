@@ -27,7 +27,9 @@ public enum WireFeature {
   /**
    * {@code Row.kind} and {@code Fence.policy}: an older node would store a patch as a whole row.
    */
-  MERGING(3);
+  MERGING(3),
+  /** {@code Record.undoable} and repairs: an older node would delete the row that came first. */
+  UNDO(4);
 
   private final int format;
 

@@ -24,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +35,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class CircuitBreakerTest {
   private static final int LIMIT = 100;
   private static final String UNIQUE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)";
+
+  /** Rows without a value, which every node has from the start. */
+  private static final String OLD_ROWS =
+      "WITH RECURSIVE n(i) AS (SELECT 1001 UNION ALL SELECT i+1 FROM n WHERE i<5300) INSERT INTO t(id) SELECT i FROM n WHERE i%1000 BETWEEN 1 AND 300";
+
   private static final String PLAIN = "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT)";
   private static final String ROWS = "SELECT * FROM t ORDER BY id";
   private static final String INDEXES = "SELECT name FROM sqlite_schema WHERE name='t_v'";
@@ -66,10 +72,14 @@ final class CircuitBreakerTest {
     final Epochs epochs = new Epochs();
     volatile Replicator replicator;
 
-    Peer(int id, int limit, String table) throws SQLException {
+    Peer(int id, int limit, String... table) throws SQLException {
       this.id = id;
       this.limit = limit;
-      file = open(table, "CREATE TABLE other(id INTEGER PRIMARY KEY)");
+      file =
+          open(
+              Stream.concat(
+                      Stream.of(table), Stream.of("CREATE TABLE other(id INTEGER PRIMARY KEY)"))
+                  .toArray(String[]::new));
       replicator = newReplicator();
       nodes.add(this);
     }
@@ -111,6 +121,13 @@ final class CircuitBreakerTest {
               .formatted(rows, id * 1_000));
     }
 
+    /** Gives those values to old rows. */
+    void update(int rows) throws SQLException {
+      file.run(
+          "UPDATE t SET v='v'||(id%%1000) WHERE id-%d BETWEEN 1 AND %d"
+              .formatted(id * 1_000, rows));
+    }
+
     Removals stopped() {
       until(() -> replicator.breaker().waiting().isPresent());
       return replicator.breaker().waiting().orElseThrow();
@@ -149,10 +166,10 @@ final class CircuitBreakerTest {
         .until(condition);
   }
 
-  /** The second node's rows displace those of the first. */
+  /** The second node's rows displace old rows of the first. */
   private static void collide(Peer first, Peer second, int rows) throws SQLException {
-    first.insert(rows);
-    second.insert(rows);
+    first.update(rows);
+    second.update(rows);
     first.start();
     first.flush();
     second.start();
@@ -164,7 +181,7 @@ final class CircuitBreakerTest {
       nodes.forEach(node -> node.replicator.reached(newest).join());
     }
     for (Peer node : nodes) {
-      assertThat(node.file.query("SELECT count(*) FROM t")).isEqualTo(String.valueOf(rows));
+      assertThat(node.file.query("SELECT count(v) FROM t")).isEqualTo(String.valueOf(rows));
       assertThat(node.file.query(ROWS)).isEqualTo(nodes.get(0).file.query(ROWS));
       assertThat(node.replicator.breaker().state()).isEmpty();
     }
@@ -172,16 +189,16 @@ final class CircuitBreakerTest {
 
   @Test
   void exactlyTheLimit_passes() throws Exception {
-    Peer one = new Peer(1, LIMIT, UNIQUE);
-    collide(one, new Peer(2, LIMIT, UNIQUE), LIMIT);
+    Peer one = new Peer(1, LIMIT, UNIQUE, OLD_ROWS);
+    collide(one, new Peer(2, LIMIT, UNIQUE, OLD_ROWS), LIMIT);
     assertEqualWith(LIMIT);
     assertThat(one.conflicts()).hasSize(LIMIT);
   }
 
   @Test
   void oneMore_stopsUncommitted_alsoAfterARestart_untilAccepted() throws Exception {
-    Peer one = new Peer(1, LIMIT, UNIQUE);
-    Peer two = new Peer(2, LIMIT, UNIQUE);
+    Peer one = new Peer(1, LIMIT, UNIQUE, OLD_ROWS);
+    Peer two = new Peer(2, LIMIT, UNIQUE, OLD_ROWS);
     collide(one, two, LIMIT + 1);
     Removals shown = one.stopped();
     assertThat(shown.advice()).contains("101 of table t", "UNIQUE", "accept " + shown.position());
@@ -189,7 +206,8 @@ final class CircuitBreakerTest {
     assertThat(one.retry()).contains(shown);
     one.restart();
     assertThat(one.stopped()).isEqualTo(shown);
-    assertThat(one.file.query("SELECT count(*), max(id) FROM t")).isEqualTo("101|1101");
+    assertThat(one.file.query("SELECT count(*), max(id) FROM t WHERE v NOT NULL"))
+        .isEqualTo("101|1101");
     assertThat(one.conflicts()).isEmpty();
 
     for (Peer node : nodes) {
@@ -202,8 +220,8 @@ final class CircuitBreakerTest {
 
   @Test
   void stoppedNode_sendsItsWrites_andDoesNotRepeatTheStep() throws Exception {
-    Peer one = new Peer(1, LIMIT, UNIQUE);
-    Peer two = new Peer(2, CircuitBreaker.NO_LIMIT, UNIQUE);
+    Peer one = new Peer(1, LIMIT, UNIQUE, OLD_ROWS);
+    Peer two = new Peer(2, CircuitBreaker.NO_LIMIT, UNIQUE, OLD_ROWS);
     collide(one, two, LIMIT + 1);
     Removals shown = one.stopped();
     for (int i = 1; i <= 6; i++) { // more change sets than may be in flight
@@ -216,12 +234,12 @@ final class CircuitBreakerTest {
 
   @Test
   void rowsCorrectedOnOneNode_stayOnAll_althoughTheOthersAccept() throws Exception {
-    Peer one = new Peer(1, LIMIT, UNIQUE);
-    Peer two = new Peer(2, LIMIT, UNIQUE);
-    Peer three = new Peer(3, LIMIT, UNIQUE);
+    Peer one = new Peer(1, LIMIT, UNIQUE, OLD_ROWS);
+    Peer two = new Peer(2, LIMIT, UNIQUE, OLD_ROWS);
+    Peer three = new Peer(3, LIMIT, UNIQUE, OLD_ROWS);
     collide(one, two, LIMIT + 1);
     Removals shown = one.stopped();
-    one.file.run("UPDATE t SET v=v||' kept'");
+    one.file.run("UPDATE t SET v=v||' kept' WHERE v NOT NULL");
     assertThat(one.retry()).isEmpty();
     assertThat(two.accept(two.stopped())).isEmpty();
     assertThat(three.accept(shown)).isEmpty(); // before it gets there
@@ -231,13 +249,13 @@ final class CircuitBreakerTest {
 
   @Test
   void changeSetsOfOneTransaction_countAlone_andThoseBeforeTheStopAreApplied() throws Exception {
-    Peer late = new Peer(4, LIMIT, UNIQUE);
+    Peer late = new Peer(4, LIMIT, UNIQUE, OLD_ROWS);
     int[] sizes = {60, 60, LIMIT + 1, LIMIT + 1};
     int[] ids = {1, 2, 3, 5};
     List<Peer> writers = new CopyOnWriteArrayList<>();
     for (int i = 0; i < ids.length; i++) {
-      writers.add(new Peer(ids[i], CircuitBreaker.NO_LIMIT, UNIQUE));
-      writers.get(i).insert(sizes[i]);
+      writers.add(new Peer(ids[i], CircuitBreaker.NO_LIMIT, UNIQUE, OLD_ROWS));
+      writers.get(i).update(sizes[i]);
     }
     for (Peer writer : writers) {
       writer.start();
@@ -246,17 +264,30 @@ final class CircuitBreakerTest {
     late.start();
     assertThat(late.stopped().rows()).hasSize(LIMIT + 1);
     assertThat(late.conflicts()).hasSize(120);
-    assertThat(late.file.query("SELECT min(id), max(id) FROM t")).isEqualTo("3001|3101");
+    assertThat(late.file.query("SELECT min(id), max(id) FROM t WHERE v NOT NULL"))
+        .isEqualTo("3001|3101");
   }
 
   @Test
   void acceptance_doesNotCoverManyMoreRowsThanWereShown() throws Exception {
-    Peer one = new Peer(1, LIMIT, UNIQUE);
-    collide(one, new Peer(2, LIMIT, UNIQUE), 300);
+    Peer one = new Peer(1, LIMIT, UNIQUE, OLD_ROWS);
+    collide(one, new Peer(2, LIMIT, UNIQUE, OLD_ROWS), 300);
     Removals shown = one.stopped();
     assertThat(one.accept(new Removals(shown.position(), shown.rows().subList(0, 199))))
         .isPresent();
     assertThat(one.accept(new Removals(shown.position(), shown.rows().subList(0, 200)))).isEmpty();
+  }
+
+  @Test
+  void theSameImportOnTwoNodes_isNotCounted() throws Exception {
+    Peer one = new Peer(1, LIMIT, UNIQUE);
+    Peer two = new Peer(2, LIMIT, UNIQUE);
+    one.insert(3 * LIMIT);
+    two.insert(3 * LIMIT);
+    nodes.forEach(Peer::start);
+
+    assertEqualWith(3 * LIMIT);
+    assertThat(one.conflicts()).hasSize(3 * LIMIT);
   }
 
   @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What an origin writes into the order log before and after its cluster's switch. */
 final class WireFeatureTest {
   @ParameterizedTest
-  @CsvSource({"2, false, 1", "3, true, 3"})
+  @CsvSource({"2, false, 1", "3, true, 3", "4, true, 4"})
   void aSplitTransaction_isMarkedOnlyWhereAllMembersKnowTheMark(
       int clusterFormat, boolean marked, int entryFormat, @TempDir Path directory)
       throws Exception {

@@ -104,7 +104,7 @@ final class OrderReference {
   private static OrderLogEntry parse(ByteString bytes) {
     try {
       OrderLogEntry entry = OrderLogEntry.parseFrom(bytes);
-      return entry.getFormat() == 1 ? entry : OrderLogEntry.getDefaultInstance();
+      return entry.getFormat() >= 1 ? entry : OrderLogEntry.getDefaultInstance();
     } catch (InvalidProtocolBufferException e) {
       return OrderLogEntry.getDefaultInstance();
     }

@@ -79,6 +79,7 @@ class MetersTest {
             System.currentTimeMillis() - millisAgo,
             false,
             false,
+            false,
             List.of()));
   }
 

@@ -80,11 +80,11 @@ final class FormatOneMigrationTest {
   @Test
   void aDirectoryOfANewerFormat_isRefused() throws IOException {
     try (NodeDirectory directory = NodeDirectory.open(cluster.directory(3))) {
-      directory.format(4);
+      directory.format(5);
     }
 
     assertThatThrownBy(() -> migrate(config(Map.of())))
-        .hasMessageContaining("it supports format 3, and the cluster uses format 4");
+        .hasMessageContaining("it supports format 4, and the cluster uses format 5");
   }
 
   @Test

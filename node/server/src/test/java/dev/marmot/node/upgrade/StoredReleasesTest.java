@@ -76,10 +76,10 @@ final class StoredReleasesTest {
 
   private void assertUpgraded(StoredCluster cluster, int node) {
     assertThat(cluster.directory(node).resolve("format-1")).doesNotExist();
-    assertThat(status(node).getClusterFormat()).isEqualTo(3);
+    assertThat(status(node).getClusterFormat()).isEqualTo(4);
     assertThat(status(node).getMembersList())
         .extracting(MemberStatus::getSupportedFormat)
-        .containsExactly(3, 3, 3);
+        .containsExactly(4, 4, 4);
     // Node 1 wrote it with the old release, and it loses only now, to a commit that was unsent.
     assertThat(conflicts(node).getConflictsList())
         .filteredOn(entry -> shows(entry, "Bob"))

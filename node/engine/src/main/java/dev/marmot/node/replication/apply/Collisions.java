@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.node.replication.apply.RowWrites.Step;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
@@ -16,6 +17,7 @@ import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Decides between the images of one change set and the rows with which they collide on a secondary
@@ -33,7 +35,9 @@ final class Collisions {
      */
     REJECTED,
     /** It keeps unique values that another row of its change set has taken. */
-    DISPLACED
+    DISPLACED,
+    /** Another row had one of its values first, so {@link UniqueRepair} undoes it. */
+    LOST
   }
 
   private final ApplyTransaction tx;
@@ -85,7 +89,7 @@ final class Collisions {
     if (own && !claims && losesToClaim(row, colliders)) {
       return Outcome.DISPLACED;
     }
-    boolean outdated = row.predatesConstraint(changes.origin(), changes.base());
+    boolean outdated = !knewConstraints(row);
     if (outdated && colliders.stream().anyMatch(other -> other.pending().isEmpty())) {
       colliders.forEach(ReplicaRow::resend); // nodes that decide otherwise have displaced them
       return Outcome.REJECTED;
@@ -117,15 +121,49 @@ final class Collisions {
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
   }
 
+  /** Whether the image's writer knew the table's UNIQUE indexes. */
+  boolean knewConstraints(ReplicaRow row) {
+    return !row.predatesConstraint(changes.origin(), changes.base());
+  }
+
+  /** The same as {@link #resolve} where the first claim wins: no other row is removed. */
+  Outcome contest(Step step, UniqueRepair undo) {
+    ReplicaRow row = step.row();
+    MergeTarget target = tx.merging().orElseThrow();
+    Outcome outcome = Outcome.FREE;
+    for (ReplicaRow other :
+        step.pending() || step.unchanged() ? List.<ReplicaRow>of() : row.colliders()) {
+      if (other.pending().isEmpty() && !own && isAboutToChange(other.image())) {
+        displace(other, row.image());
+      } else if (other.pending().isPresent()
+          ? !cameFirst(other, row, target)
+          : own && !step.claims() && claim(other).isPresent()) {
+        outcome = Outcome.BLOCKED;
+      } else if (target.isCopy()) {
+        row.hold(changes.origin(), Held.CONTESTED);
+        return Outcome.LOST;
+      } else {
+        undo.lost(row.image(), other.image());
+        return Outcome.LOST;
+      }
+    }
+    boolean claims = own && step.claims() && !row.image().isRepair() && !target.isCopy();
+    return claims && undo.lostOwn(step, this::isAboutToChange) ? Outcome.LOST : outcome;
+  }
+
+  /** Whether a pending row's value is no new claim of this node's application. */
+  private static boolean cameFirst(ReplicaRow pending, ReplicaRow row, MergeTarget target) {
+    return target.isRepair(pending)
+        || Stream.concat(row.hiddenColliders().stream(), target.rememberedColliders(row).stream())
+            .anyMatch(ordered -> ordered.keyHash() == pending.image().keyHash());
+  }
+
   /** Rows that claim are written last, but the origin's file has them already. */
   private boolean losesToClaim(ReplicaRow row, List<ReplicaRow> colliders) {
     Optional<RowImage> claim =
         colliders.stream()
             .filter(other -> other.pending().isEmpty())
-            .flatMap(
-                other ->
-                    changes.rows().stream().filter(it -> it.keyHash() == other.image().keyHash()))
-            .filter(image -> image.edit().claims())
+            .flatMap(other -> claim(other).stream())
             .findFirst();
     if (claim.isPresent()) {
       displaced(row.image(), claim.get());
@@ -135,9 +173,16 @@ final class Collisions {
     return claim.isPresent();
   }
 
+  private Optional<RowImage> claim(ReplicaRow row) {
+    return changes.rows().stream()
+        .filter(it -> it.keyHash() == row.image().keyHash() && it.edit().claims())
+        .findFirst();
+  }
+
   /** Logs an image whose outcome is {@link Outcome#REJECTED}, and keeps the row that was there. */
   void reject(ReplicaRow row) {
-    remove(new Conflict(row.image().plain(), changes.origin(), 0, position, Reason.DISPLACED));
+    remove(
+        new Conflict(row.image().plain(), changes.origin(), 0, position, Reason.DISPLACED), false);
     row.reject();
   }
 
@@ -198,21 +243,43 @@ final class Collisions {
         tx.merging().filter(target -> target.foreignKeys().passChildren(image, winner)).isPresent();
     remove(
         conflict(
-            image, Reason.DISPLACED, passes ? Optional.of(winner.keyOnly()) : Optional.empty()));
+            image, Reason.DISPLACED, passes ? Optional.of(winner.keyOnly()) : Optional.empty()),
+        isNew(image, winner));
+  }
+
+  /** Only tables that merge record inserts. In others, what yields to a new row counts as new. */
+  private boolean isNew(RowImage loser, RowImage winner) {
+    WriterEntry writer = window.lastWriter(loser.keyHash());
+    return (writer == null || writer.sort() == WriterEntry.Sort.OTHER)
+        ? winner.inserted()
+        : window.insertedAt(loser.keyHash(), -1, 0, 0) == writer.position();
   }
 
   /** Logs a row that goes with the row that it references. */
-  void orphaned(RowImage image, int writer) {
+  void orphaned(RowImage image, int writer, boolean isNew) {
     left.add(image);
-    remove(new Conflict(image.plain(), writer, changes.origin(), position, Reason.ORPHANED));
+    remove(orphan(image, writer), isNew);
   }
 
-  private void remove(Conflict conflict) {
+  /** Logs a row that stays, although another row has taken its parent's key. */
+  Conflict keptOrphan(RowImage image, int writer) {
+    Conflict entry = orphan(image, writer);
+    tx.conflict(entry);
+    return entry;
+  }
+
+  private Conflict orphan(RowImage image, int writer) {
+    return new Conflict(image.plain(), writer, changes.origin(), position, Reason.ORPHANED);
+  }
+
+  private void remove(Conflict conflict, boolean isNew) {
     tx.conflict(conflict);
-    removed.add(conflict);
+    if (!isNew) {
+      removed.add(conflict);
+    }
   }
 
-  /** The rows that were displaced or rejected so far; not those that only wait. */
+  /** What the circuit breaker counts: rows that a new constraint rejects, and old rows. */
   List<Conflict> removed() {
     return removed;
   }

@@ -1,9 +1,9 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.ForeignKeyChecks.Remedy;
@@ -12,22 +12,27 @@ import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowRefusedException;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Repairs the orphans that concurrent writes leave in this file, by local writes in the same
  * transaction (docs/internals/merging.md#foreign-keys). Confined to one change set or snapshot.
  */
 final class ForeignKeyRepair {
-  /** A survivor can be displaced in turn. */
+  /** A survivor can be displaced in turn, and a new key can be changed again. */
   private static final int MOST_SURVIVORS = 8;
 
+  private final Repairs repairs;
+  private final EarlierVersions earlier;
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final ForeignKeyChecks checks;
@@ -43,7 +48,11 @@ final class ForeignKeyRepair {
   /** Key hashes of removed rows whose children are all concurrent with the removal. */
   private final Set<Long> contested = new HashSet<>();
 
-  private final List<Conflict> guessed = new ArrayList<>();
+  /** By table, whether it has references. */
+  private final Map<String, Boolean> children = new HashMap<>();
+
+  /** By key hash, the position of the entry of each orphan that was removed. */
+  private final Map<Long, Long> loggedAt = new HashMap<>();
 
   /**
    * The writes that may have made orphans.
@@ -61,13 +70,26 @@ final class ForeignKeyRepair {
   /**
    * @param concurrent false if nothing can be concurrent with the writes
    */
-  ForeignKeyRepair(ApplyTransaction tx, WriterWindow window, Cause cause, boolean concurrent) {
-    this.tx = tx;
-    this.target = tx.merging().orElseThrow();
+  ForeignKeyRepair(
+      Repairs repairs,
+      EarlierVersions earlier,
+      WriterWindow window,
+      Cause cause,
+      boolean concurrent) {
+    this.repairs = repairs;
+    this.earlier = earlier;
+    this.tx = repairs.tx();
+    this.target = repairs.target();
     this.checks = target.foreignKeys();
     this.window = window;
     this.cause = cause;
     this.enabled = concurrent && target.keeps(MergeRule.REPAIR) && checks.any();
+  }
+
+  /** Whether a write of the row can make it an orphan that is repaired. */
+  boolean watches(RowImage row) {
+    return enabled
+        && children.computeIfAbsent(row.table(), table -> !checks.references(row).isEmpty());
   }
 
   /** Call before the row is deleted. */
@@ -88,8 +110,10 @@ final class ForeignKeyRepair {
 
   /** The same where no application has deleted it here or there. */
   void displaced(RowImage row) {
-    removed(row);
-    contested.add(row.keyHash());
+    if (target.merges(row.table()) && target.keeps(MergeRule.REPAIR)) {
+      removed.add(row);
+      contested.add(row.keyHash());
+    }
   }
 
   void written(RowImage row) {
@@ -98,9 +122,25 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** The same where the change set has not noted what the row was before. */
+  void written(RowImage row, RowImage before) {
+    written(row);
+    if (watches(row)) {
+      earlier.add(before);
+    }
+  }
+
+  /** Its origin may have applied the parent's delete already, but could not undo the move. */
+  void movedWhole(RowImage row) {
+    if (target.keeps(MergeRule.REPAIR)) {
+      unchecked.add(row);
+    }
+  }
+
   /** A row that this file had kept away; its parents may have been deleted here meanwhile. */
   void revealed(RowImage row) {
     if (enabled) {
+      earlier.add(row.keyOnly());
       unchecked.add(row);
     }
   }
@@ -158,8 +198,24 @@ final class ForeignKeyRepair {
       return Optional.empty();
     }
     boolean local = cause.own() || cause.isSnapshot();
-    return checks.displacement(
-        parent, Math.max(endOfEarlierRows(parent), local ? -1 : cause.base()));
+    return checks
+        .displacement(parent, Math.max(endOfEarlierRows(parent), local ? -1 : cause.base()))
+        .or(() -> undoneInsert(parent));
+  }
+
+  /** The delete that undoes an insert is ordered later, perhaps before children of the row. */
+  private Optional<Conflict> undoneInsert(RowImage parent) {
+    return checks
+        .displacement(parent, cause.base())
+        .filter(
+            entry ->
+                isUndoneInsert(entry)
+                    && entry.losingOrigin()
+                        == (cause.isSnapshot() ? cause.self() : cause.origin()));
+  }
+
+  private static boolean isUndoneInsert(Conflict displacement) {
+    return displacement.losing().edit().kind() == Edit.Kind.INSERT;
   }
 
   /** Entries up to this position concern other rows that have had the key. */
@@ -175,75 +231,215 @@ final class ForeignKeyRepair {
     };
   }
 
-  /** The children that were deleted although their schema does not cascade. */
-  List<Conflict> guessed() {
-    return guessed;
-  }
-
   /** Its children are checked by the next {@link #run}. */
   void repair(Orphan orphan) {
-    Optional<RowImage> child =
-        tx.row(orphan.child()).stored().filter(it -> it.shape().equals(orphan.child().shape()));
-    if (child.isEmpty()) {
+    Optional<RowImage> stored =
+        tx.row(orphan.child()).stored().filter(it -> hasReference(it, orphan));
+    if (stored.isEmpty()) {
       return;
     }
-    RowImage parent = orphan.parent();
-    for (int i = 0; i < MOST_SURVIVORS; i++) {
-      Optional<Conflict> displaced = displacement(parent);
-      if (displaced.isEmpty()) {
-        orphaned(orphan, child.get());
-        return;
+    RowImage child = stored.get();
+    Optional<Conflict> displaced = displacement(orphan.parent());
+    if (displaced.isPresent() && followSurvivor(orphan, child, displaced.get())) {
+      return;
+    }
+    // A row of a join table that cannot follow the survivor is there already.
+    boolean duplicate = displaced.flatMap(Conflict::now).isPresent() && columns(orphan).isEmpty();
+    Optional<RowImage> before =
+        earlier
+            .all(child)
+            .filter(
+                it ->
+                    it.tombstone()
+                        || (it.shape().equals(child.shape()) && !hasReference(it, orphan)))
+            .findFirst()
+            .or(
+                () ->
+                    Optional.of(child.keyOnly())
+                        .filter(it -> duplicate || isNewerThan(it, orphan.parent())));
+    if (before.isEmpty() && target.keeps(MergeRule.UNCHANGED_REFERENCES_STAY)) {
+      // Either no write has changed the reference, or only other nodes know what it was.
+      if (contested.contains(orphan.parent().keyHash()) && displaced.isPresent()) {
+        var unused = log(orphan, child);
       }
-      Optional<RowImage> survivor =
-          displaced
-              .get()
-              .now()
-              .filter(it -> orphan.toPrimaryKey() && target.keeps(MergeRule.FOLLOW_SURVIVOR));
-      if (survivor.isEmpty()) {
-        break;
-      }
+    } else {
+      // A displaced row may be an old one, whose children must not go with it.
+      boolean keeps =
+          displaced.filter(entry -> !isUndoneInsert(entry) && entry.now().isEmpty()).isPresent();
+      orphaned(orphan, child, before.orElse(child.keyOnly()), keeps);
+    }
+  }
+
+  /** Whether both were inserted lately, the child last, and Marmot has removed the parent. */
+  private boolean isNewerThan(RowImage child, RowImage parent) {
+    long parentAt = window.insertedAt(parent.keyHash(), -1, 0, 0);
+    return contested.contains(parent.keyHash())
+        && parentAt >= 0
+        && window.insertedAt(child.keyHash(), -1, 0, 0) >= parentAt;
+  }
+
+  private static boolean hasReference(RowImage row, Orphan orphan) {
+    RowImage child = orphan.child();
+    return row.shape().equals(child.shape())
+        && row.values().size() == child.values().size()
+        && columns(orphan).stream()
+            .allMatch(i -> row.values().get(i).equals(child.values().get(i)));
+  }
+
+  /** The columns of the reference that are outside the child's key. */
+  private static List<Integer> columns(Orphan orphan) {
+    int keys = orphan.child().key().size();
+    return orphan.places().stream().filter(it -> it >= keys).map(it -> it - keys).toList();
+  }
+
+  /** False if no row takes over the children of the displaced parent. */
+  private boolean followSurvivor(Orphan orphan, RowImage child, Conflict displaced) {
+    Optional<RowImage> survivor =
+        displaced
+            .now()
+            .filter(it -> orphan.toPrimaryKey() && target.keeps(MergeRule.FOLLOW_SURVIVOR));
+    for (int i = 0; i < MOST_SURVIVORS && survivor.isPresent(); i++) {
       ReplicaRow there = tx.row(survivor.get());
-      parent = there.image();
       if (there.stored().isPresent() || there.parked().isPresent()) {
-        if (!repoint(child.get(), orphan.places(), parent.key())) {
-          var unused = log(child.get());
-          delete(child.get(), true);
-        }
-        return;
+        return repoint(child, orphan.places(), there.image().key());
       }
+      survivor = displacement(there.image()).flatMap(Conflict::now);
     }
-    var unused = log(child.get()); // it is kept: it must not pass to a row that differs
+    return false;
   }
 
-  private void orphaned(Orphan orphan, RowImage child) {
-    Conflict entry = log(child);
-    if (orphan.remedy() == Remedy.REPORT
-        || (orphan.remedy() == Remedy.REPLACE
-            && repoint(child, orphan.places(), orphan.replacement()))) {
+  /**
+   * @param before the child before it got the reference; a tombstone if it is new
+   * @param keeps whether even a new child stays unchanged
+   */
+  private void orphaned(Orphan orphan, RowImage child, RowImage before, boolean keeps) {
+    Remedy remedy = orphan.remedy();
+    if (remedy != Remedy.REPORT
+        && newKey(orphan).filter(key -> repoint(child, orphan.places(), key)).isPresent()) {
       return;
     }
-    delete(child, false);
-    if (orphan.remedy() != Remedy.CASCADE) {
-      guessed.add(entry);
+    boolean moved = !before.tombstone() && target.keeps(MergeRule.MOVES_ARE_UNDONE);
+    if (moved
+        && remedy != Remedy.REPORT
+        && (keeps || remedy != Remedy.REPLACE)
+        && undoMove(orphan, child, before)) {
+      return;
+    }
+    Conflict entry = log(orphan, child);
+    if (remedy == Remedy.REPORT || keeps) {
+      return;
+    }
+    boolean cleared =
+        (moved || remedy != Remedy.DELETE)
+            && !orphan.replacement().isEmpty()
+            && repoint(child, orphan.places(), orphan.replacement());
+    if (moved && !(cleared && remedy == Remedy.REPLACE)) {
+      target.notUndone(entry);
+    } else if (!cleared) {
+      loggedAt.put(child.keyHash(), entry.position());
+      delete(child);
     }
   }
 
-  private Conflict log(RowImage child) {
-    WriterEntry writer = window.lastWriter(child.keyHash());
-    int loser =
-        tx.row(child).pending().isPresent() ? cause.self() : writer == null ? 0 : writer.origin();
-    Conflict entry =
-        new Conflict(
-            child.plain(),
-            loser,
-            loser == cause.origin() ? 0 : cause.origin(),
-            cause.position(),
-            Reason.ORPHANED);
+  /** The key that the parent has now, if the child is to follow it. */
+  private Optional<List<SqliteValue>> newKey(Orphan orphan) {
+    if (!orphan.cascadesUpdates()
+        || !orphan.toPrimaryKey()
+        || !target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_KEYS)) {
+      return Optional.empty();
+    }
+    Optional<RowImage> parent = Optional.of(orphan.parent());
+    for (int i = 0; i < MOST_SURVIVORS && parent.isPresent(); i++) {
+      parent = successor(parent.get().keyOnly());
+      if (parent.flatMap(it -> tx.row(it).stored()).isPresent()) {
+        return parent.map(RowImage::key);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A remembered change counts only while neither key has had another row since. */
+  private Optional<RowImage> successor(RowImage gone) {
+    Optional<List<SqliteValue>> pending = target.newKey(tx.row(gone));
+    Optional<RecentMoves.Move> move = window.moves().keyChange(gone);
+    if (pending.isPresent() || move.isEmpty()) {
+      return pending.map(key -> tx.under(gone, key));
+    }
+    RowImage now = tx.under(gone, move.get().outline().edit().newKey());
+    boolean reused =
+        Stream.of(gone, now)
+            .anyMatch(it -> window.insertedAt(it.keyHash(), move.get().position(), 0, 0) >= 0);
+    return reused ? Optional.empty() : Optional.of(now);
+  }
+
+  /** False if the former parent is gone, too, or a constraint refuses the former values. */
+  private boolean undoMove(Orphan orphan, RowImage child, RowImage before) {
+    Optional<RowImage> restored =
+        target
+            .groups(tx.row(child))
+            .map(groups -> groups.revert(child, before, columns(orphan)))
+            .filter(
+                row ->
+                    checks.missingParentsOf(row).stream()
+                        .noneMatch(it -> it.places().equals(orphan.places())));
+    if (restored.isEmpty()) {
+      return false;
+    }
+    Conflict entry = entry(orphan, RowPatches.losing(child, restored.get()));
+    boolean undone = repairs.write(restored.get());
+    if (undone) {
+      tx.conflict(entry);
+    }
+    return undone;
+  }
+
+  private Conflict log(Orphan orphan, RowImage child) {
+    Conflict entry = entry(orphan, child.plain());
     tx.conflict(entry);
     return entry;
   }
 
-  /** Gives a reference other values; false if the row would then duplicate another one. */
+  /**
+   * Each node meets an orphan at another moment, but all know the position of the earlier of the
+   * two writes. An entry there is the same on all of them.
+   */
+  private Conflict entry(Orphan orphan, RowImage child) {
+    long parentAt = loggedAt.getOrDefault(orphan.parent().keyHash(), writtenAt(orphan.parent()));
+    int loser = writer(child);
+    return new Conflict(
+        child,
+        loser,
+        writer(orphan.parent()) == loser ? 0 : writer(orphan.parent()),
+        target.keeps(MergeRule.ORPHANS_ARE_LOGGED_ONCE)
+            ? Math.min(parentAt, writtenAt(child))
+            : cause.position(),
+        Reason.ORPHANED);
+  }
+
+  private long writtenAt(RowImage row) {
+    WriterEntry writer = window.lastWriter(row.keyHash());
+    return writer == null || tx.row(row).pending().isPresent()
+        ? cause.position()
+        : writer.position();
+  }
+
+  /** The position of the row's last ordered write; -1 if that is too long ago. */
+  long orderedAt(RowImage row) {
+    WriterEntry writer = window.lastWriter(row.keyHash());
+    return writer == null ? -1 : writer.position();
+  }
+
+  /** The node whose application has written the row last; 0 if that is not known. */
+  int writer(RowImage image) {
+    ReplicaRow row = tx.row(image);
+    WriterEntry writer = window.lastWriter(image.keyHash());
+    if (row.pending().isPresent() && !target.isRepair(row)) {
+      return cause.self();
+    }
+    return writer == null ? 0 : writer.origin();
+  }
+
+  /** Gives a reference other values; false if a constraint refuses them. */
   private boolean repoint(RowImage child, List<Integer> places, List<SqliteValue> reference) {
     List<SqliteValue> all = new ArrayList<>(child.key());
     all.addAll(child.values());
@@ -252,48 +448,26 @@ final class ForeignKeyRepair {
     }
     List<SqliteValue> key = List.copyOf(all.subList(0, child.key().size()));
     RowImage changed = child.with(List.copyOf(all.subList(key.size(), all.size())));
-    boolean moves = !key.equals(child.key());
-    ReplicaRow there = tx.row(moves ? tx.under(changed, key) : changed);
-    try {
-      if ((moves && (there.stored().isPresent() || there.parked().isPresent()))
-          || !there.parkedColliders().isEmpty()
-          || there.colliders().stream()
-              .anyMatch(other -> other.image().keyHash() != child.keyHash())) {
-        return false;
-      }
-      if (moves) {
-        delete(child, false);
-        unchecked.add(there.image());
-      }
-      makePending(there);
-      return there.write() instanceof WriteResult.Stored;
-    } catch (RowRefusedException e) {
-      return false; // the caller logs and deletes it
+    if (key.equals(child.key())) {
+      return repairs.write(changed);
     }
-  }
-
-  /**
-   * @param duplicate another node may not have the other row yet, and keep this one in its place;
-   *     so this delete yields
-   */
-  private void delete(RowImage child, boolean duplicate) {
-    ReplicaRow row = tx.row(child);
-    if (duplicate && row.pending().isEmpty()) {
-      row.resend();
-    } else {
-      makePending(row);
+    ReplicaRow there = tx.row(tx.under(changed, key));
+    if (there.stored().isPresent() || there.parked().isPresent()) {
+      return false;
     }
-    row.delete();
+    repairs.delete(child); // it may have the same unique values
+    if (!repairs.write(there.image())) {
+      var unused = repairs.write(child);
+      return false;
+    }
     displaced(child);
+    earlier.add(there.image().keyOnly());
+    unchecked.add(there.image());
+    return true;
   }
 
-  private void makePending(ReplicaRow row) {
-    if (row.pending().isEmpty()) {
-      RowImage ordered = row.stored().orElse(row.image().keyOnly());
-      tx.row(ordered).hide();
-      row.skip();
-      target.keepSeen(row, ordered);
-    }
-    target.send(row);
+  private void delete(RowImage child) {
+    repairs.delete(child);
+    displaced(child);
   }
 }

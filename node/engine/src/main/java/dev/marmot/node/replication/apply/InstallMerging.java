@@ -28,6 +28,7 @@ final class InstallMerging {
   private final WriterWindow writers;
   private final ForeignKeyRepair.Cause cause;
   private final long covered;
+  private final EarlierVersions earlier;
   private final List<Kept> kept = new ArrayList<>();
   private final List<RowImage> parents = new ArrayList<>();
   private final List<PendingKey> children = new ArrayList<>();
@@ -51,6 +52,7 @@ final class InstallMerging {
     this.writers = writers;
     this.cause = cause;
     this.covered = covered;
+    this.earlier = new EarlierVersions(tx, writers, cause);
   }
 
   /**
@@ -100,6 +102,9 @@ final class InstallMerging {
   void before() {
     // A displaced row stays here while it is pending, and may have got children meanwhile.
     parents.addAll(target.shadowedTombstones());
+    if (target.foreignKeys().any() && target.keeps(MergeRule.INSTALL_UNDOES_MOVES)) {
+      target.foreignKeys().arrivingChildrenOf(parents).forEach(earlier::add);
+    }
     formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
   }
 
@@ -122,7 +127,9 @@ final class InstallMerging {
 
   /** Call after that, when the conflict log has the snapshot's entries. */
   void after() {
-    ForeignKeyRepair repair = new ForeignKeyRepair(tx, writers, cause, true);
+    // No other node has seen the pending rows, so these repairs need not yield.
+    ForeignKeyRepair repair =
+        new ForeignKeyRepair(new Repairs(tx, target, false), earlier, writers, cause, true);
     PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
     for (Kept one : kept) {
       Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(tx::row);

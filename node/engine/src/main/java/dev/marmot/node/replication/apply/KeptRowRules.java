@@ -41,9 +41,18 @@ final class KeptRowRules {
 
   private void rejudge(Parked parked, ReplicaRow row) {
     try {
-      if (!awaitsParent(row, rules) && row.colliders().isEmpty()) {
+      if (awaitsParent(row, rules)) {
+        return;
+      }
+      List<ReplicaRow> colliders = row.colliders();
+      if (colliders.isEmpty()) {
         tx.unpark(parked);
         RowWrites.store(row, parked.origin());
+      } else if (tx.merging().isPresent()
+          && colliders.stream().allMatch(other -> other.pending().isEmpty())) {
+        // This node could not undo its own write. The status shows that until another node has.
+        tx.unpark(parked);
+        row.hold(parked.origin(), Held.CONTESTED);
       }
     } catch (RowRefusedException e) {
       tx.unpark(parked);
@@ -79,7 +88,7 @@ final class KeptRowRules {
     boolean decided = colliders.stream().anyMatch(other -> other.pending().isEmpty());
     if (decided || !row.parkedColliders().isEmpty()) {
       // Which of the two came later in the order is not known any more: neither is dropped.
-      row.stillHeld("another row here has the same value in a UNIQUE column");
+      row.stillHeld(Held.CONTESTED);
       return false;
     }
     if (!colliders.isEmpty()) {

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Two nodes have inserted different rows under one key that their applications supplied, so neither
- * can move. What references the earlier row goes to the conflict log with it. Nodes may find
- * different rows; each sends what it removes. Confined to one change set.
+ * can move. What references the earlier row goes to the conflict log with it, unless it is an older
+ * row of a table that merges. Nodes may find different rows; each sends what it removes. Confined
+ * to one change set.
  */
 final class Orphans {
   private final WriterWindow window;
@@ -70,9 +71,17 @@ final class Orphans {
     }
     while (!found.isEmpty()) {
       ReplicaRow child = found.removeFirst();
-      if (child.stored().isPresent() && belongsToEarlier(child, own)) {
+      if (child.stored().isEmpty() || !belongsToEarlier(child, own)) {
+        continue;
+      }
+      Optional<MergeTarget> target = merging.filter(it -> it.merges(child.image().table()));
+      if (target.isEmpty()) {
         found.addAll(child.dependents());
-        remove(child);
+        remove(child, false);
+      } else if (isNew(child, row, target.get())) {
+        remove(child, true); // ForeignKeyRepair sees to its own children
+      } else {
+        target.get().notUndone(collisions.keptOrphan(child.image(), loser(child)));
       }
     }
   }
@@ -105,9 +114,21 @@ final class Orphans {
     return writer == null ? 0 : writer.origin();
   }
 
-  private void remove(ReplicaRow child) {
+  private int loser(ReplicaRow child) {
+    return child.pending().isPresent() ? self : writer(child);
+  }
+
+  /** Whether the child was inserted with the earlier parent, or after it. */
+  private boolean isNew(ReplicaRow child, ReplicaRow parent, MergeTarget target) {
+    long parentAt = window.insertedAt(parent.image().keyHash(), -1, 0, 0);
+    return (parentAt >= 0 && window.insertedAt(child.image().keyHash(), -1, 0, 0) >= parentAt)
+        || (child.pending().isPresent() && target.inserts(child, false))
+        || !target.keeps(MergeRule.OLD_CHILDREN_STAY);
+  }
+
+  private void remove(ReplicaRow child, boolean isNew) {
     boolean pending = child.pending().isPresent();
-    collisions.orphaned(child.image(), pending ? self : writer(child));
+    collisions.orphaned(child.image(), loser(child), isNew);
     child.delete();
     if (pending) {
       // Only the first keeps the key pending if its insert is ordered in this same transaction.

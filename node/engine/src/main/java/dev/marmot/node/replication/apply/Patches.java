@@ -5,6 +5,7 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
@@ -17,6 +18,7 @@ import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,7 @@ final class Patches {
    * @param sent the edited image
    * @param row with the ordered row from now on; null if that is not known
    * @param concurrent whether the ordered row had a write that the origin had not seen
+   * @param before the ordered row that a concurrent patch has changed
    * @param local what was known of the key before, if it was pending
    */
   record Resolved(
@@ -47,6 +50,7 @@ final class Patches {
       RowImage sent,
       @Nullable ReplicaRow row,
       boolean concurrent,
+      @Nullable RowImage before,
       PendingRebase.@Nullable Local local) {}
 
   private final ApplyTransaction tx;
@@ -72,19 +76,22 @@ final class Patches {
     boolean concurrent = isConcurrent(sent);
     WriterEntry replacer = concurrent ? replacer(sent) : null;
     PendingRebase.Local local = pending && !settles(row) ? local(row, !concurrent) : null;
-    if (replacer != null) {
-      logDropped(sent, replacer);
+    if (replacer != null || (concurrent && sent.isRepair() && sent.edit().replaces())) {
+      if (replacer != null && !sent.isRepair()) {
+        logDropped(sent, replacer);
+      }
       return new Resolved(
-          Effect.DROPPED, sent, ordered(row, pending).map(tx::row).orElse(null), true, local);
+          Effect.DROPPED, sent, ordered(row, pending).map(tx::row).orElse(null), true, null, local);
     }
     if (!sent.edit().isPatch() || !concurrent || (!pending && !isReadable(row))) {
-      return new Resolved(Effect.AS_SENT, sent, row, concurrent, local);
+      return new Resolved(Effect.AS_SENT, sent, row, concurrent, null, local);
     }
     Optional<RowImage> ordered = ordered(row, pending);
     if (ordered.isEmpty()) {
-      return new Resolved(Effect.UNKNOWN, sent, null, true, local);
+      return new Resolved(Effect.UNKNOWN, sent, null, true, null, local);
     }
-    return new Resolved(Effect.MERGED, sent, tx.row(merge(ordered.get(), sent)), true, local);
+    return new Resolved(
+        Effect.MERGED, sent, tx.row(merge(ordered.get(), sent)), true, ordered.get(), local);
   }
 
   private boolean settles(ReplicaRow row) {
@@ -139,18 +146,27 @@ final class Patches {
         : null;
   }
 
-  /** Of several change sets at one position, the last one's image has all their writes. */
+  /**
+   * The origin has logged its row just before the write that replaced it, and the first entry here
+   * is that one. Of several change sets at one position, the last one's image has all their writes.
+   */
   private void logDropped(RowImage sent, WriterEntry replacer) {
-    if (sent.tombstone() || (sent.edit().isPatch() && sent.edit().former().isEmpty())) {
+    boolean deletedAnyway = sent.tombstone() && replacer.sort() == WriterEntry.Sort.DELETED;
+    if (deletedAnyway || (sent.edit().isPatch() && sent.edit().former().isEmpty())) {
       return;
     }
-    target.replaceConflict(
-        new Conflict(
-            sent.edited(sent.edit(), false),
-            changes.origin(),
-            replacer.origin(),
-            applying.position(),
-            Reason.DELETED));
+    LongFunction<Conflict> entry =
+        position ->
+            new Conflict(
+                sent.edited(sent.edit(), false),
+                changes.origin(),
+                replacer.origin(),
+                position,
+                Reason.DELETED);
+    if (!target.keeps(MergeRule.DROPPED_IS_LOGGED_ONCE)
+        || !target.logUnlessTaken(entry.apply(replacer.position() - 1))) {
+      target.replaceConflict(entry.apply(applying.position()));
+    }
   }
 
   /** A patch that is not concurrent tells what its origin had, and so what this node had, too. */
@@ -204,9 +220,17 @@ final class Patches {
     if (patch.tombstone()) {
       return ordered;
     }
+    if (patch.isRepair()) {
+      return ordered.tombstone() || !RowPatches.isBasedOn(patch, ordered)
+          ? ordered
+          : apply(ordered, patch);
+    }
     if (!ordered.tombstone()) {
-      logOverwritten(ordered, patch);
-    } else if (!patch.edit().claims() || !target.keeps(MergeRule.CLAIM_RESTORES)) {
+      RowImage valid = withoutViolation(ordered, patch);
+      logOverwritten(ordered, valid);
+      return apply(ordered, valid);
+    }
+    if (!patch.edit().claims() || !target.keeps(MergeRule.CLAIM_RESTORES)) {
       if (!patch.edit().former().isEmpty()) {
         Reason reason = patch.edit().kind() == Edit.Kind.PATCH ? Reason.DELETED : Reason.DISPLACED;
         target.replaceConflict(
@@ -219,7 +243,48 @@ final class Patches {
       }
       return ordered;
     }
+    return apply(ordered, patch);
+  }
+
+  private static RowImage apply(RowImage ordered, RowImage patch) {
     return RowPatches.apply(ordered, patch).edited(Edit.of(patch.edit().kind()), false);
+  }
+
+  /**
+   * The patch without the group or counter that would violate a CHECK; without any change if there
+   * are several. Only counters can cause that, since a CHECK's other columns form one group.
+   */
+  private RowImage withoutViolation(RowImage ordered, RowImage patch) {
+    ReplicaRow row = tx.row(patch);
+    Optional<ColumnGroups> groups = target.groups(row).filter(it -> !it.counters().isEmpty());
+    if (!changes.undoable() || groups.isEmpty() || !target.keeps(MergeRule.SUMS_ARE_CHECKED)) {
+      return patch;
+    }
+    if (target.mayCheckDifferently(row)) {
+      row.resend(); // other nodes may come to another result
+    }
+    if (!violates(ordered, patch) || violates(ordered, RowPatches.part(patch, column -> false))) {
+      return patch;
+    }
+    List<Integer> changed = patch.edit().former().stream().map(Edit.Former::column).toList();
+    List<Integer> undone =
+        groups.get().around(changed).stream()
+            .filter(group -> !violates(ordered, RowPatches.part(patch, it -> !group.contains(it))))
+            .findFirst()
+            .orElse(changed);
+    WriterEntry writer = window.lastWriter(patch.keyHash(), changes.origin(), changes.file());
+    target.replaceConflict(
+        new Conflict(
+            RowPatches.part(patch, undone::contains),
+            changes.origin(),
+            writer == null ? 0 : writer.origin(),
+            applying.position(),
+            Reason.UNDONE));
+    return RowPatches.part(patch, column -> !undone.contains(column));
+  }
+
+  private boolean violates(RowImage ordered, RowImage patch) {
+    return target.violatesCheck(tx.row(RowPatches.apply(ordered, patch)));
   }
 
   /** The entry's image names the columns that lost, as a patch names those that it changes. */

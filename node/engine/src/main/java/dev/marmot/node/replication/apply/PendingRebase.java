@@ -101,9 +101,16 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     }
     ColumnGroups.Rebased rebased =
         groups.get().rebase(seen.values(), local.get().values(), ordered.values());
-    return rebased.row().equals(local.get().values()) || write(local.get().with(rebased.row()))
-        ? seen.with(rebased.seen())
-        : seen;
+    if (rebased.row().equals(local.get().values())) {
+      return seen.with(rebased.seen());
+    }
+    RowImage merged = local.get().with(rebased.row());
+    boolean valid =
+        groups.get().counters().isEmpty()
+            || !target.violatesCheck(tx.row(merged))
+            || target.violatesCheck(tx.row(local.get()))
+            || !target.keeps(MergeRule.REBASE_CHECKS);
+    return valid && write(merged, local.get()) ? seen.with(rebased.seen()) : seen;
   }
 
   private static boolean fits(RowImage local, RowImage other) {
@@ -121,7 +128,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
   }
 
   /** False if a pending row, or the schema, is in the way. */
-  private boolean write(RowImage image) {
+  private boolean write(RowImage image, RowImage earlier) {
     ReplicaRow row = tx.row(image);
     try {
       boolean written =
@@ -129,7 +136,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
               && !row.awaitsParent()
               && row.write() instanceof WriteResult.Stored;
       if (written) {
-        repair.written(image);
+        repair.written(image, earlier);
       }
       return written;
     } catch (RowRefusedException e) {
@@ -159,7 +166,9 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       repair.removed(stored.get());
     }
     target.forgetLocalWrites(row);
-    target.keepSeen(row, !ordered.tombstone() && write(ordered) ? ordered : ordered.keyOnly());
+    target.keepSeen(
+        row,
+        !ordered.tombstone() && write(ordered, ordered.keyOnly()) ? ordered : ordered.keyOnly());
   }
 
   private void logLost(ReplicaRow row, RowImage stored, Local local, int winner, long position) {
@@ -179,7 +188,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
               stored.edited(changed.orElse(Edit.NONE), false),
               self,
               winner,
-              position,
+              // The nearest position is for the first version that the other nodes drop.
+              target.isInFlight(tx.row(stored)) ? position : position - 1,
               Reason.DELETED));
     }
   }

@@ -282,6 +282,7 @@ public final class Planner {
         record.getCapturedMillis(),
         record.getUnfinished(),
         record.getResendsYield(),
+        record.getUndoable(),
         record.getChecksumsList());
   }
 

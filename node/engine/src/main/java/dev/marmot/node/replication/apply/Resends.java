@@ -26,7 +26,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
     List<RowImage> fresh = new ArrayList<>();
     for (RowImage image : changes.rows()) {
       WriterEntry writer =
-          image.resent() && !image.over()
+          image.resent() && !image.over() && !image.isRepair()
               ? window.lastWriter(image.keyHash(), changes.origin(), changes.file())
               : null;
       if (writer == null

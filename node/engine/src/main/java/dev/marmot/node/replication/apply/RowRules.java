@@ -104,6 +104,11 @@ public final class RowRules {
    * @param rows those that have an effect
    */
   private void addWriters(ChangeSet changes, List<RowImage> rows, long position, int slot) {
+    for (int i = 0; i < rows.size(); i++) {
+      if (!rows.get(i).edit().newKey().isEmpty()) {
+        window.moves().add(rows.get(i), position, changes.file());
+      }
+    }
     for (WriterEntry writer :
         remembersWriters
             ? WriterWindow.entries(changes, rows, position, slot)
@@ -145,7 +150,7 @@ public final class RowRules {
     }
     removeOrphans(pass);
     addWriters(changes, pass.effective, position, slot);
-    new RowWrites(tx, rules, kept, changes, collisions)
+    new RowWrites(tx, rules, kept, changes, collisions, merging == null ? null : merging.unique())
         .write(pass.steps, merging == null ? List.of() : merging.unknownClaims());
     unedited.ifPresent(UneditedRows::written);
     tx.forEachWaiting(changes.origin(), kept::retry);
@@ -234,7 +239,7 @@ public final class RowRules {
     }
   }
 
-  /** The rows that the last change set has displaced or rejected. */
+  /** The rows of the last change set that the circuit breaker counts. */
   List<Conflict> removed() {
     return removed;
   }

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +23,8 @@ record RowWrites(
     ProtocolRules rules,
     KeptRowRules kept,
     ChangeSet changes,
-    Collisions collisions) {
+    Collisions collisions,
+    @Nullable UniqueRepair undo) {
   private static final Logger log = LoggerFactory.getLogger(RowWrites.class);
 
   /**
@@ -52,11 +54,15 @@ record RowWrites(
     }
     for (ReplicaRow row : claims) {
       try {
-        var unused = collisions.resolve(row, false, true);
+        var unused = undoes(row) ? Collisions.Outcome.FREE : collisions.resolve(row, false, true);
       } catch (RowRefusedException e) {
         log.atDebug().setCause(e).log("collisions not found"); // the key's whole row decides them
       }
     }
+  }
+
+  private boolean undoes(ReplicaRow row) {
+    return undo != null && undo.decides(row) && collisions.knewConstraints(row);
   }
 
   /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
@@ -106,14 +112,12 @@ record RowWrites(
     }
     boolean displaces =
         !tombstone && (!step.pending() || (step.claims() && rules.keep(Rule.SKIPPED_DISPLACES)));
-    Collisions.Outcome outcome =
-        displaces
-            ? collisions.resolve(row, step.unchanged(), step.claims())
-            : Collisions.Outcome.FREE;
+    Collisions.Outcome outcome = displaces ? collide(step) : Collisions.Outcome.FREE;
     if (step.pending()
         || tombstone
         || step.unchanged()
-        || outcome == Collisions.Outcome.DISPLACED) {
+        || outcome == Collisions.Outcome.DISPLACED
+        || outcome == Collisions.Outcome.LOST) {
       return;
     }
     if (outcome == Collisions.Outcome.REJECTED) {
@@ -128,6 +132,12 @@ record RowWrites(
         row.resend();
       }
     }
+  }
+
+  private Collisions.Outcome collide(Step step) {
+    return undo != null && undoes(step.row())
+        ? collisions.contest(step, undo)
+        : collisions.resolve(step.row(), step.unchanged(), step.claims());
   }
 
   /** Writes the image of a row; holds it where SQLite refuses it. */

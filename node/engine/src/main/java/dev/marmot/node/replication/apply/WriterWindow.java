@@ -47,6 +47,7 @@ public final class WriterWindow {
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
 
   private final RepeatedWrites repeated = new RepeatedWrites();
+  private final RecentMoves moves = new RecentMoves();
 
   private long start;
   private int keys;
@@ -96,6 +97,12 @@ public final class WriterWindow {
     sort();
     WriterEntry last = replacers.get(keyHash);
     return last != null && last.position() > base && !isOf(last, origin, file) ? last : null;
+  }
+
+  /** The position of that write if it is an insert; otherwise -1. */
+  long insertedAt(long keyHash, long base, int origin, long file) {
+    WriterEntry last = unseenReplacer(keyHash, base, origin, file);
+    return last != null && last.sort() == WriterEntry.Sort.INSERTED ? last.position() : -1;
   }
 
   private void sort() {
@@ -165,6 +172,10 @@ public final class WriterWindow {
   /** Lives as long as the window: both are discarded when a transaction fails. */
   RepeatedWrites repeated() {
     return repeated;
+  }
+
+  RecentMoves moves() {
+    return moves;
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.List;
  * @param capturedMillis when its origin found the rows, since 1970 by its clock; 0 when unknown
  * @param unfinished its origin has changed or deleted further rows and has not sent them yet
  * @param resendsYield its resent rows lose against writes that the origin had not seen
+ * @param undoable its writes are undone where they violate a constraint of a table that merges
  * @param checksums of the tables that schema changes rewrote, with these rows applied
  */
 public record ChangeSet(
@@ -32,6 +33,7 @@ public record ChangeSet(
     long capturedMillis,
     boolean unfinished,
     boolean resendsYield,
+    boolean undoable,
     List<TableChecksum> checksums) {
   public ChangeSet {
     rows = List.copyOf(rows);
@@ -42,7 +44,7 @@ public record ChangeSet(
   /** One that changes no schema. */
   public ChangeSet(
       ChangeSetId id, long maxSeq, LogRow newest, long file, long base, List<RowImage> rows) {
-    this(id, maxSeq, newest, file, base, rows, List.of(), 0, false, false, List.of());
+    this(id, maxSeq, newest, file, base, rows, List.of(), 0, false, false, false, List.of());
   }
 
   /** What is the newest of its origin once it is applied. */
@@ -75,6 +77,7 @@ public record ChangeSet(
         capturedMillis,
         unfinished,
         resendsYield,
+        undoable,
         checksums);
   }
 

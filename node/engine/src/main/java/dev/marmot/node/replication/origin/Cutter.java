@@ -17,6 +17,7 @@ import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
@@ -25,12 +26,20 @@ public final class Cutter {
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
+  private final BooleanSupplier undoable;
   private final ProtocolRules rules;
 
   /**
    * @param shards number of data shards now; where a chunk goes has no meaning
+   * @param undoable whether all members undo a conflicting write
    */
-  public Cutter(int self, IntSupplier shards, int inlineLimit, ProtocolRules rules) {
+  public Cutter(
+      int self,
+      IntSupplier shards,
+      int inlineLimit,
+      BooleanSupplier undoable,
+      ProtocolRules rules) {
+    this.undoable = undoable;
     this.self = self;
     this.shards = shards;
     this.inlineLimit = inlineLimit;
@@ -109,6 +118,7 @@ public final class Cutter {
         .setCapturedMillis(captured.atMillis())
         .setUnfinished(captured.unfinished())
         .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
+        .setUndoable(undoable.getAsBoolean())
         .addAllChecksums(captured.checksums());
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());

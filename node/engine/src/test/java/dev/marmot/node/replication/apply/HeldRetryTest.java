@@ -113,9 +113,7 @@ class HeldRetryTest {
 
     two.run("UPDATE t SET u='moved' WHERE id=2");
     two.publish(one);
-    asked = two.retry.request();
-    assertThat(two.step()).isTrue();
-    assertThat(asked).isCompletedWithValue(new Retried(1, 0));
+    assertThat(two.heldReasons()).as("each change set retries it").isEmpty();
     assertThat(two.query("SELECT id,u FROM t ORDER BY id")).isEqualTo("1|a 2|moved");
   }
 

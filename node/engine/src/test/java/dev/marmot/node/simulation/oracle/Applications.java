@@ -3,10 +3,12 @@ package dev.marmot.node.simulation.oracle;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.node.simulation.oracle.Finding.Kind;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,12 +33,12 @@ public final class Applications implements AutoCloseable {
   private final RunLog log;
   private final List<AppConnection> files = new ArrayList<>();
   private final long[] conflictsRead = new long[NODES];
+  private final Set<List<Object>> judgedConflicts = new HashSet<>();
 
   /** A damaged row is reported in the round that damages it, and not in every later one. */
   private Set<Finding> damage = Set.of();
 
   private long serial;
-  private long position;
   private Contents contents;
   private Round round;
   private AppConnection plain;
@@ -277,15 +279,20 @@ public final class Applications implements AutoCloseable {
   /** Of all nodes, since one may not have fetched another's entries yet. */
   private Set<LoggedRow> newConflicts() {
     Set<LoggedRow> entries = new LinkedHashSet<>();
+    List<List<Object>> identities = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       for (LoggedConflict entry : files.get(i).conflicts(conflictsRead[i])) {
         conflictsRead[i] = entry.id();
-        if (entry.conflict().position() >= position) {
-          entries.add(LoggedRow.of(entry.conflict()));
+        Conflict conflict = entry.conflict();
+        List<Object> identity =
+            List.of(conflict.position(), conflict.losing().keyHash(), conflict.reason());
+        if (!judgedConflicts.contains(identity)) {
+          identities.add(identity);
+          entries.add(LoggedRow.of(conflict));
         }
       }
     }
-    position = file(1).number("SELECT position FROM __marmot_state");
+    judgedConflicts.addAll(identities);
     entries.stream().map(it -> "conflict: " + it).sorted().forEach(log::note);
     return entries;
   }

@@ -42,15 +42,6 @@ public enum KnownFault {
     }
   },
 
-  /** A row that is moved under a concurrently deleted parent is deleted with its descendants. */
-  MOVED_ROW_IS_DELETED {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.REMOVED_ROW, Kind.OVERWRITTEN_VALUE)
-          && isPair(finding, round, Action.MOVE, Action.DELETE);
-    }
-  },
-
   /** A renumbered row loses its own before-image, so its next update can count as an insert. */
   RENUMBERED_ROW_IS_SENT_WHOLE {
     @Override
@@ -66,35 +57,6 @@ public enum KnownFault {
                           && Set.of(Workload.KEYLESS, Workload.BULK_INSERTS).contains(it.workload())
                           && (finding.row().isEmpty()
                               || it.values().contains(Commit.batch(finding.row()))));
-    }
-  },
-
-  /** Of two rows that take one UNIQUE value, the first is deleted even if it is an old row. */
-  UNIQUE_UPDATE_DELETES_ROW {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.REMOVED_ROW)
-          && round.pair(Workload.UNIQUE).stream().anyMatch(it -> it.names(finding.row()));
-    }
-  },
-
-  /** Two decrements add up to a value that the counter's CHECK forbids. */
-  COUNTER_VIOLATES_CHECK {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return !round.pair(Workload.CHECKS).isEmpty()
-          && (finding.detail().equals("CHECK constraint failed in stock")
-              || (finding.table().equals("stock") && finding.detail().startsWith("n is -1,")));
-    }
-  },
-
-  /** A child is deleted where its parent's key is changed concurrently, in spite of the cascade. */
-  CHILD_OF_RENAMED_KEY_IS_DELETED {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.REMOVED_ROW)
-          && finding.table().equals("link")
-          && isPair(finding, round, Action.CHANGE_KEY, Action.INSERT);
     }
   },
 

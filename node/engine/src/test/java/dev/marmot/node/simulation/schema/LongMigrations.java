@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The long run of scripts/simulate --migrations, --single-writer, --keys and --primary; not part of
- * the ordinary build.
+ * The long run of scripts/simulate --migrations, --pairs and the other narrower simulations on
+ * files; not part of the ordinary build.
  */
 final class LongMigrations {
   @TempDir Path directory;
@@ -43,6 +43,8 @@ final class LongMigrations {
           }
         } else if (Boolean.getBoolean("merging")) {
           new MergeTrial(seed, place, events).run(MergeTrial.ROUNDS);
+        } else if (Boolean.getBoolean("pairs")) {
+          new PairTrial(seed, place, events).run(PairTrial.PAIRS);
         } else if (Boolean.getBoolean("primary")) {
           new PrimaryTrial(seed, events, Set.of()).run(place);
         } else {

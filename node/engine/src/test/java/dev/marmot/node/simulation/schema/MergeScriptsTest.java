@@ -108,7 +108,8 @@ final class MergeScriptsTest {
             node ->
                 (script.contains("blocks") ? node.withKeyBlocks() : node)
                     .withWholeTransactions()
-                    .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id)))) {
+                    .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id))
+                    .inFormatThree(() -> script.contains("format 3")))) {
       for (String line : script) {
         play(cluster, line);
       }
@@ -127,7 +128,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "blocks" -> cluster.rest();
+      case "rest", "feed", "blocks", "format" -> cluster.rest();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {
         cluster.rest();
@@ -140,6 +141,10 @@ final class MergeScriptsTest {
         assertThat(conflicts(cluster))
             .as(line)
             .isEqualTo(line.substring("conflicts =>".length()).strip());
+      }
+      case "entries" -> {
+        cluster.rest();
+        assertThat(cluster.entries()).as(line).hasSize(Integer.parseInt(words[2]));
       }
       default -> play(cluster, cluster.node(Integer.parseInt(words[0])), words);
     }
@@ -154,6 +159,7 @@ final class MergeScriptsTest {
       case "applies" -> node.catchUp();
       case "races" -> race(node, cluster.file(node.id), words[2]);
       case "refuses" -> node.store().refuseWrites(Optional.of("standby"));
+      case "warns" -> assertThat(node.store().warnings()).anyMatch(it -> it.startsWith(words[2]));
       case "stops" -> node.kill();
       case "starts" -> node.start();
       case "lags" -> lagging.add(node.id);
@@ -207,9 +213,7 @@ final class MergeScriptsTest {
             .map(LoggedConflict::conflict)
             .collect(
                 Collectors.groupingBy(
-                    it ->
-                        List.<Object>of(
-                            it.position(), it.losing().keyHash(), it.reason(), it.losingOrigin()),
+                    MergingCluster::identity,
                     Collectors.mapping(it -> it.losing().values(), Collectors.toSet())));
     assertThat(images.values()).allMatch(versions -> versions.size() == 1);
   }

@@ -2,6 +2,8 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.feed.Replay;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -14,7 +16,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 
@@ -125,12 +129,28 @@ final class MergingCluster implements AutoCloseable {
     return rows;
   }
 
+  /** The conflict log that the nodes have after exchanging their entries. */
+  List<Conflict> entries() {
+    Map<List<Object>, Conflict> entries = new LinkedHashMap<>();
+    nodes.stream()
+        .flatMap(node -> node.conflicts().stream())
+        .map(LoggedConflict::conflict)
+        .forEach(it -> entries.putIfAbsent(identity(it), it));
+    return List.copyOf(entries.values());
+  }
+
+  static List<Object> identity(Conflict entry) {
+    return List.of(
+        entry.position(), entry.losing().keyHash(), entry.reason(), entry.losingOrigin());
+  }
+
   /** The feed's mirror, and a restore from its pieces, have the merged rows. */
   void checkFeed(List<String> tables) throws SQLException, IOException {
     Path first = place.resolve("first.db");
     try (Connection file = open(first)) {
       Shop.execute(file, schema);
     }
+    node(1).firstPolicy().saveAsFirst(first);
     Path restored = FeedCheck.snapshotOf(first);
     Path mirror = Files.copy(restored, place.resolve("mirror.db"));
     try (Replay replay = new Replay(restored, TablePatterns.NONE)) {

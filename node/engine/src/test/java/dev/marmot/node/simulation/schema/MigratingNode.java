@@ -45,6 +45,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +76,7 @@ final class MigratingNode implements AutoCloseable {
   private boolean powerLosses = true;
   private OriginOptions sending = OPTIONS;
   private ProtocolRules rules = ProtocolRules.ALL;
+  private MergePolicy firstPolicy = MergePolicy.OVERWRITE;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
   private @Nullable Life life;
 
@@ -159,12 +161,29 @@ final class MigratingNode implements AutoCloseable {
    * @param upgraded whether all members are known to merge
    */
   MigratingNode withMerging(String added, Set<MergeRule> leftOut, BooleanSupplier upgraded) {
-    MergePolicy.MERGE.changed(PolicyRule.parse(added), List.of()).saveAsFirst(file);
+    firstPolicy = MergePolicy.MERGE.changed(PolicyRule.parse(added), List.of());
+    firstPolicy.saveAsFirst(file);
     UnaryOperator<StoreOptions> before = configured;
     configured = options -> before.apply(options).without(leftOut);
     sending =
-        sending.withFeatures(feature -> feature != WireFeature.MERGING || upgraded.getAsBoolean());
+        sending.withFeatures(
+            feature ->
+                upgraded.getAsBoolean()
+                    || (feature != WireFeature.MERGING && feature != WireFeature.UNDO));
     return this;
+  }
+
+  /** As long as a member runs the release of format 3. Call after {@link #withMerging}. */
+  MigratingNode inFormatThree(BooleanSupplier still) {
+    Predicate<WireFeature> before = sending.allowed();
+    sending =
+        sending.withFeatures(
+            feature -> before.test(feature) && (feature.format() <= 3 || !still.getAsBoolean()));
+    return this;
+  }
+
+  MergePolicy firstPolicy() {
+    return firstPolicy;
   }
 
   void changePolicy(String added) {

@@ -1,0 +1,222 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.RowWrites.Step;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Undoes the writes of one change set whose UNIQUE values other rows had first
+ * (docs/internals/merging.md#unique-values). Confined to that change set.
+ */
+final class UniqueRepair {
+  private final ApplyTransaction tx;
+  private final MergeTarget target;
+  private final Applying applying;
+  private final Repairs repairs;
+  private final EarlierVersions earlier;
+  private final ForeignKeyRepair references;
+  private final Deque<Loss> undecided = new ArrayDeque<>();
+  private final Set<Long> lost = new HashSet<>();
+  private final List<Conflict> removed = new ArrayList<>();
+
+  /**
+   * @param row as the file has it, or would have it
+   * @param winner has one of its unique values
+   * @param restorations the row with the unique values that it had before; a tombstone if it is new
+   * @param ordered false if the row has writes of this node that the change set lacks
+   */
+  private record Loss(
+      RowImage row, RowImage winner, List<RowImage> restorations, boolean ordered) {}
+
+  UniqueRepair(
+      Applying applying, Repairs repairs, EarlierVersions earlier, ForeignKeyRepair references) {
+    this.tx = repairs.tx();
+    this.target = repairs.target();
+    this.applying = applying;
+    this.repairs = repairs;
+    this.earlier = earlier;
+    this.references = references;
+  }
+
+  /** Whether the row's collisions are decided here; otherwise it displaces other rows. */
+  boolean decides(ReplicaRow row) {
+    return applying.changes().undoable()
+        && row.hasUniqueIndexes()
+        && (row.image().edit().kind() != Edit.Kind.NONE || target.policyMerges(row.image().table()))
+        && target.keeps(MergeRule.FIRST_CLAIM_WINS);
+  }
+
+  /** The row is not stored, because another one has its value. */
+  void lost(RowImage row, RowImage winner) {
+    add(new Loss(row, winner, restorations(row, earlier.replaced(row)), true));
+  }
+
+  /**
+   * Decides a claim of this node, whose row kept the earlier claim out of the table.
+   *
+   * @param waits whether an ordered row is about to give up its value
+   * @return whether the claim has lost, and this node can undo it
+   */
+  boolean lostOwn(Step step, Predicate<RowImage> waits) {
+    RowImage sent = step.row().image();
+    if (winner(step.row(), waits).isEmpty()) {
+      return false;
+    }
+    // Newer writes are undone with it, if they have kept the value.
+    Optional<RowImage> local = step.pending() ? step.row().stored() : Optional.of(sent);
+    Optional<Loss> loss =
+        local
+            .flatMap(
+                row ->
+                    winner(tx.row(row), waits)
+                        .map(
+                            first ->
+                                new Loss(
+                                    row,
+                                    first,
+                                    restorations(row, earlier.replaced(row)),
+                                    row.sameContent(sent))))
+            .filter(it -> !it.restorations().isEmpty());
+    loss.ifPresent(this::add);
+    return loss.isPresent();
+  }
+
+  /** Several claims can wait for one pending row, and all but the first are undone as well. */
+  private Optional<RowImage> winner(ReplicaRow row, Predicate<RowImage> waits) {
+    return Stream.concat(
+            row.parkedColliders().stream().map(parked -> tx.row(parked.image()).image()),
+            row.hiddenColliders().stream().filter(it -> !target.isRepair(tx.row(it))))
+        .filter(waits.negate())
+        .min(Comparator.comparingLong(references::orderedAt));
+  }
+
+  private List<RowImage> restorations(RowImage row, Stream<RowImage> versions) {
+    Optional<ColumnGroups> groups = target.groups(tx.row(row));
+    return versions
+        .flatMap(
+            version ->
+                version.tombstone()
+                    ? Stream.of(version)
+                    : groups.stream().map(it -> it.revert(row, version, it.unique())))
+        .filter(it -> !it.sameContent(row))
+        .toList();
+  }
+
+  private void add(Loss loss) {
+    if (lost.add(loss.row().keyHash())) {
+      undecided.add(loss);
+    }
+  }
+
+  /** Call after the other rows are written. */
+  void run() {
+    Map<Loss, RowImage> restored = new LinkedHashMap<>();
+    while (!undecided.isEmpty()) {
+      Loss loss = undecided.removeFirst();
+      repairs.send(tx.row(loss.row()), loss.row().plain());
+      Optional<RowImage> row = loss.restorations().stream().filter(this::makeRoom).findFirst();
+      if (row.isEmpty() || row.get().tombstone()) {
+        remove(loss, row.isPresent());
+      } else {
+        restored.put(loss, row.get());
+      }
+    }
+    restored.values().forEach(row -> tx.row(row).vacate());
+    restored.forEach(this::restore);
+  }
+
+  /** Later writes that have taken the former values are undone as well, if all of them can be. */
+  private boolean makeRoom(RowImage restored) {
+    List<Loss> takers = new ArrayList<>();
+    for (ReplicaRow other :
+        restored.tombstone() ? List.<ReplicaRow>of() : tx.row(restored).colliders()) {
+      RowImage row = other.image();
+      boolean pending = other.pending().isPresent();
+      if (!lost.contains(row.keyHash())) {
+        Stream<RowImage> versions =
+            !pending
+                ? earlier.replaced(row)
+                : Stream.concat(
+                    earlier.beforePending(row),
+                    applying.own() ? earlier.replaced(row) : Stream.empty());
+        Loss loss = new Loss(row, restored, restorations(row, versions), !pending);
+        if (loss.restorations().isEmpty() || !target.keeps(MergeRule.UNDO_FREES_VALUES)) {
+          return false;
+        }
+        takers.add(loss);
+      }
+    }
+    takers.forEach(this::add);
+    return true;
+  }
+
+  private void restore(Loss loss, RowImage row) {
+    if (repairs.write(row)) {
+      var unused = log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
+      references.written(row);
+    } else {
+      remove(loss, false);
+    }
+  }
+
+  /** The entry of a new row says so, since its children may go with it. */
+  private void remove(Loss loss, boolean isNew) {
+    RowImage row = loss.row().plain();
+    Conflict entry =
+        log(
+            loss,
+            isNew ? row.edited(Edit.INSERT, false) : row,
+            Reason.DISPLACED,
+            Optional.of(loss.winner())
+                .filter(winner -> target.foreignKeys().passChildren(row, winner))
+                .map(RowImage::keyOnly));
+    repairs.delete(row);
+    references.displaced(row);
+    if (!isNew) {
+      removed.add(entry);
+      target.notUndone(entry);
+    }
+  }
+
+  private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {
+    Conflict entry =
+        new Conflict(
+            image,
+            loss.ordered() ? applying.changes().origin() : references.writer(loss.row()),
+            references.writer(loss.winner()),
+            applying.position(),
+            reason,
+            survivor);
+    if (loss.ordered()) {
+      tx.conflict(entry);
+    } else {
+      target.logPending(entry);
+    }
+    return entry;
+  }
+
+  /** The old rows whose former values were taken, too. */
+  List<Conflict> removed() {
+    return removed;
+  }
+}

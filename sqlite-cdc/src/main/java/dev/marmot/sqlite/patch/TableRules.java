@@ -1,0 +1,108 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.db.Extensions;
+import dev.marmot.sqlite.db.SqliteError;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a row that Marmot computes must respect: the column groups and the CHECK constraints of its
+ * table. Confined to the applier thread.
+ *
+ * <p>The write connection ignores CHECKs, since they may call functions of the application. So a
+ * row is tried in an empty copy of its table, which has the same affinities, collations and
+ * generated columns.
+ */
+public final class TableRules implements AutoCloseable {
+  private final ColumnTies ties;
+  private final String declaration;
+  private final String encoding;
+  private final TrackedTable table;
+  private @Nullable Connection copy;
+  private @Nullable CastQuery insert;
+  private boolean checkable;
+
+  public TableRules(Connection connection, TableSchema schema, String encoding)
+      throws SQLException {
+    ties = ColumnTies.read(connection, schema);
+    declaration = ColumnTies.text(connection, schema);
+    this.encoding = encoding;
+    table = new TrackedTable(ties, encoding);
+    checkable = !ties.checked().isEmpty();
+  }
+
+  public ColumnGroups groups(MergePolicy policy, StoreOptions options) {
+    return table.groups(policy, options);
+  }
+
+  /** Also false if the CHECKs need a function or collation that only the application has. */
+  public boolean violatesCheck(RowImage row) throws SQLException {
+    if (!checkable || !row.shape().columns().equals(ties.table().columns())) {
+      return false;
+    }
+    List<SqliteValue> values = Stream.concat(row.key().stream(), row.values().stream()).toList();
+    try {
+      var unused = insert().bind(values).update();
+      Statements.execute(copy(), "DELETE FROM " + Sql.quote(ties.table().name()));
+      return false;
+    } catch (SQLException e) {
+      if (SqliteError.lacksExtension(e) || SqliteError.reason(e).contains("no such collation")) {
+        checkable = false;
+      } else if (!SqliteError.refusesRow(e)) {
+        throw e;
+      }
+      return checkable;
+    }
+  }
+
+  private Connection copy() throws SQLException {
+    if (copy == null) {
+      copy = Extensions.connect(":memory:");
+    }
+    return copy;
+  }
+
+  private CastQuery insert() throws SQLException {
+    if (insert == null) {
+      Statements.execute(copy(), "PRAGMA foreign_keys=OFF");
+      Statements.execute(copy(), "PRAGMA encoding='" + encoding + "'");
+      Statements.execute(copy(), declaration);
+      List<String> names =
+          Stream.concat(RowReader.keyNames(ties.table()).stream(), ties.table().columns().stream())
+              .toList();
+      insert =
+          new CastQuery(
+              copy(),
+              parameters ->
+                  "INSERT OR ABORT INTO %s(%s) VALUES(%s)"
+                      .formatted(
+                          Sql.quote(ties.table().name()),
+                          names.stream().map(Sql::quote).collect(Collectors.joining(",")),
+                          IntStream.rangeClosed(1, names.size())
+                              .mapToObj(parameters::at)
+                              .collect(Collectors.joining(","))));
+    }
+    return insert;
+  }
+
+  @Override
+  public void close() throws SQLException {
+    if (copy != null) {
+      copy.close();
+    }
+  }
+}
