@@ -174,10 +174,11 @@ class Run:
         contents = {node.number: rows.read_contents(node.db) for node in cluster.nodes}
         spines = {n: {(row[0][1], row[1][1]): row[2][1] for row in tables["tx"]} for n, tables in contents.items()}
         history, wrong = committed(cluster.origins, lines, spines)
-        self.anomalies += wrong + judge.all_of(history, snapshots, self.passed) + fates.unequal(contents)
+        logs = self.conflict_logs()
+        self.anomalies += wrong + judge.all_of(history, snapshots, self.passed, fates.undone(history, logs))
+        self.anomalies += fates.unequal(contents)
         if self.chosen.report:
             elle.write(self.chosen.report + ".edn", history, lines + reads)
-        logs = self.conflict_logs()
         self.anomalies += fates.unequal_logs(logs)
         alive = {n: {row[column][1] for table, column in (("contested", 1), ("name", 3)) for row in tables[table]}
                  for n, tables in contents.items()}
@@ -248,9 +249,10 @@ class Run:
 
 def conflict(entry):
     """An entry of the conflict log as the judge wants it."""
-    uid = next((v["value"] for v in entry.get("losing", ()) if v["column"] == "uid"), "?")
+    uid = next((v["value"] for v in entry.get("losing", ()) if v["column"] == "uid"), fates.NO_IMAGE)
+    key = entry["key"][0]["value"]
     return fates.Conflict(entry["table"], uid, entry.get("winningOrigin", 0), entry["reason"],
-                          entry.get("losingOrigin", 0), int(entry.get("position", 0)))
+                          entry.get("losingOrigin", 0), int(entry.get("position", 0)), int(key) if key.isdigit() else 0)
 
 
 def torture(chosen, home, planted=None):

@@ -5,7 +5,7 @@ OPERATIONS = ("transfer", "rows in two tables", "large transaction", "mass delet
               "key update", "replace", "contested insert", "contested update", "contested delete", "unique insert",
               "unique insert, replacing", "unique update", "unique update, replacing", "unique delete",
               "unique refused")
-REASONS = ("OVERWRITTEN", "DELETED", "DISPLACED")
+REASONS = ("OVERWRITTEN", "DELETED", "DISPLACED", "UNDONE")
 
 
 def operations(history):

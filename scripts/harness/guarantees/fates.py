@@ -3,16 +3,19 @@ from dataclasses import dataclass
 
 from .history import Anomaly
 
+NO_IMAGE = "?"
+
 
 @dataclass(frozen=True)
 class Conflict:
-    """An entry of a node's conflict log; uid names the losing image."""
+    """An entry of a node's conflict log; uid names the losing image, and is NO_IMAGE for a delete."""
     table: str
     uid: str
     winner: int
     reason: str
     loser: int = 0
     position: int = 0
+    key: int = 0
 
 
 def unequal(contents):
@@ -62,32 +65,74 @@ def lost(history, alive, conflicts):
     return anomalies
 
 
+def undone(history, conflicts):
+    """The updates that the logs call undone, with the versions before them that no other node has replaced."""
+    found = set()
+    todo = [entry.uid for entries in conflicts.values() for entry in entries
+            if entry.reason == "UNDONE" and entry.uid in history.ops]
+    while todo:
+        uid = todo.pop()
+        if uid not in found:
+            found.add(uid)
+            origin = history.op_tx[uid].origin
+            todo += [old for old in history.ops[uid].saw
+                     if old in history.ops and history.ops[old].key == history.ops[uid].key
+                     and {history.op_tx[one].origin for one in (old, *history.replaced_by[old])} == {origin}]
+    return found
+
+
 def false_conflicts(history, conflicts):
     """No conflict is reported about rows of one writer, nor where one write had seen the other."""
     anomalies = []
-    writes = {}
+    writes, versions = {}, {}
     for uid, op in history.ops.items():
         writes.setdefault((op.table, history.op_tx[uid].origin), []).append(op)
+        versions.setdefault((op.table, op.key), []).append(op)
     for node, entries in conflicts.items():
+        repaired = [(entry, history.ops[entry.uid]) for entry in set(entries)
+                    if entry.reason in ("UNDONE", "DISPLACED") and entry.uid in history.ops]
         for entry in set(entries):
-            op = history.ops.get(entry.uid)
-            if op is None:
+            losers = [history.ops[entry.uid]] if entry.uid in history.ops else [
+                op for op in versions.get((entry.table, entry.key), ())
+                if entry.uid == NO_IMAGE and not op.image and history.op_tx[op.uid].origin == entry.loser]
+            if not losers:
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: only one node writes"
                                                            " this row, or nobody wrote it"))
-                continue
-            loser = history.op_tx[entry.uid]
-            if not any(_compete(history, op, other) and _unseen(history, loser, other)
-                       for other in writes.get((entry.table, entry.winner), ())):
+            elif not any(_compete(history, op, other) and _unseen(history, history.op_tx[op.uid], other)
+                         for op in losers for other in writes.get((entry.table, entry.winner), ())
+                         ) and not _meets_repair(entry, losers[0], repaired, versions):
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: no write of node"
-                                                           f" {entry.winner} competes with {op} of"
-                                                           f" {loser.name} without having seen it"))
+                                                           f" {entry.winner} competes with {losers[0]} of"
+                                                           f" {history.op_tx[losers[0].uid].name} without having"
+                                                           " seen it"))
     return anomalies
+
+
+def _meets_repair(entry, op, repaired, versions):
+    """Any node can send the write that undoes another. It concerns that row, and the unique values that it restores.
+
+    repaired: (entry, write) for each write that was undone or whose row was removed.
+    """
+    for cause, lost_write in repaired:
+        if cause.table != entry.table or cause == entry:
+            continue
+        if entry.reason not in ("UNDONE", "DISPLACED"):
+            if lost_write.key == op.key:
+                return True
+        elif cause.reason == "UNDONE" and any(
+                _share_value(op, old) for old in versions[cause.table, lost_write.key] if old.key != op.key):
+            return True
+    return False
+
+
+def _share_value(op, other):
+    return any(a == b for a, b in zip(op.unique, other.unique))
 
 
 def _compete(history, op, other):
     """Whether a write can take the place of an image: same key, same unique value, or it displaced an
     older image of that key."""
-    return (op.key == other.key or any(a == b for a, b in zip(op.unique, other.unique))
+    return (op.key == other.key or _share_value(op, other)
             or any(history.ops[uid].key == op.key for uid in other.saw if uid in history.ops))
 
 

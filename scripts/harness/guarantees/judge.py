@@ -165,8 +165,8 @@ def positions(snapshots):
     return anomalies
 
 
-def stale(history, snapshots):
-    """No row is visible together with a transaction that had seen and replaced it."""
+def stale(history, snapshots, undone=frozenset()):
+    """No row is visible together with a transaction that had seen and replaced it, unless an undo brought it back."""
     anomalies = []
     for snapshot in snapshots:
         for table, key, uid in snapshot.values:
@@ -174,12 +174,19 @@ def stale(history, snapshots):
                 anomalies.append(Anomaly("invented", f"{snapshot.name}: nobody wrote {uid} in {table}"
                                                      f" {key}"))
                 continue
-            for newer in history.replaced_by.get(uid, ()):
+            replacers = history.replaced_by.get(uid, ())
+            undoing = [history.op_tx[one] for one in replacers if one in undone and history.ops[one].key == key]
+            for newer in replacers:
                 tx = history.op_tx[newer]
-                if snapshot.newest(tx.origin) >= tx.n:
+                if snapshot.newest(tx.origin) >= tx.n and not any(_may_precede_undo(tx, lost) for lost in undoing):
                     anomalies.append(Anomaly("stale", f"{snapshot.name}: {table} {key} shows {uid},"
                                                       f" which {newer} of {tx.name} replaced"))
     return anomalies
+
+
+def _may_precede_undo(tx, lost):
+    """Whether a transaction is the one that was undone, or had not seen it."""
+    return tx is lost or (tx.origin != lost.origin and tx.seen.get(lost.origin, 0) < lost.n)
 
 
 def barriers(history, snapshots, passed):
@@ -203,9 +210,9 @@ def barriers(history, snapshots, passed):
     return anomalies
 
 
-def all_of(history, snapshots, passed=()):
+def all_of(history, snapshots, passed=(), undone=frozenset()):
     """Every check over what readers saw. The snapshots of each node are in the order of time."""
     return (torn(history, snapshots) + went_back(snapshots) + own_vanished(history, snapshots)
             + causally_early(history, snapshots) + reordered(history, snapshots)
-            + positions(snapshots) + stale(history, snapshots)
+            + positions(snapshots) + stale(history, snapshots, undone)
             + barriers(history, snapshots, passed))

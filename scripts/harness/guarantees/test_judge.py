@@ -262,6 +262,36 @@ class Fates(unittest.TestCase):
         entry = fates.Conflict("name", "first", 3, "DISPLACED")
         self.assertEqual(["false conflict"], kinds(fates.false_conflicts(history, {1: [entry]})))
 
+    def test_a_delete_that_lost_to_an_insert(self):
+        history = history_of(tx(1, 1, ops=[Op("contested", 5, "gone", image=False)]),
+                             tx(2, 1, ops=[Op("contested", 5, "new")]))
+        for loser, key, expected in ((1, 5, []), (2, 5, ["false conflict"]), (1, 6, ["false conflict"])):
+            entry = fates.Conflict("contested", fates.NO_IMAGE, 2, "DELETED", loser, 7, key)
+            self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: [entry]})))
+
+    def test_an_undo_excuses_only_its_row_and_its_values(self):
+        history = history_of(
+            tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 1))]),
+            tx(1, 2, ops=[Op("name", 5, "lost", ("old",), unique=("b", 2)), Op("name", 6, "taker", unique=("a", 3)),
+                          Op("name", 7, "other", unique=("c", 4))]),
+            tx(2, 1, ops=[Op("name", 8, "first", unique=("b", 5))]))
+        undo = fates.Conflict("name", "lost", 2, "UNDONE")
+        for uid, reason, expected in (("taker", "DISPLACED", []), ("old", "DELETED", []),
+                                      ("other", "DISPLACED", ["false conflict"]),
+                                      ("taker", "DELETED", ["false conflict"])):
+            entry = fates.Conflict("name", uid, 3, reason)
+            self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: [undo, entry]})))
+            self.assertEqual(["false conflict"], kinds(fates.false_conflicts(history, {1: [entry]})))
+
+    def test_an_undone_update_leaves_the_row_until_it_is_replaced_again(self):
+        history = history_of(tx(1, 1, ops=[Op("name", 5, "old")]),
+                             tx(2, 1, {1: 1}, ops=[Op("name", 5, "lost", ("old",))]),
+                             tx(1, 2, {2: 1}, ops=[Op("name", 5, "later", ("old",))]))
+        undone = fates.undone(history, {1: [fates.Conflict("name", "lost", 3, "UNDONE")]})
+        for newest, excused, expected in ((1, undone, []), (1, set(), ["stale"]), (2, undone, ["stale"])):
+            shown = Snapshot(3, 0, 9, {1: {"v": newest}, 2: {"v": 1}}, [("name", 5, "old")])
+            self.assertEqual(expected, kinds(judge.stale(history, [shown], excused)))
+
     def test_unequal_logs(self):
         other = fates.Conflict("contested", "first", 2, "OVERWRITTEN", 1, 7)
         self.assertEqual(kinds(fates.unequal_logs({1: [other], 2: [other]})), [])

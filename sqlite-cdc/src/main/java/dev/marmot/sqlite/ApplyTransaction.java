@@ -97,6 +97,11 @@ public interface ApplyTransaction extends AutoCloseable {
   /** Adds to the conflict log, unless it is there. */
   void conflict(Conflict conflict);
 
+  /** The same for another node's entry. Of two winners, all nodes keep the higher. */
+  default void learn(Conflict conflict) {
+    conflict(conflict);
+  }
+
   /**
    * No key is pending any more whose newest change log row is not behind this one, unless its row
    * is too large to be sent.

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +55,19 @@ public record ColumnGroups(
     former.sort(BY_COLUMN);
     Edit.Kind unclaimed = hasUniqueIndexes ? Edit.Kind.PATCH_KEEPING_UNIQUE : Edit.Kind.PATCH;
     return new Edit(claims ? Edit.Kind.PATCH_SETTING_UNIQUE : unclaimed, former);
+  }
+
+  /** An insert as a patch of the same row whose counters are zero. */
+  public Edit upsert(List<SqliteValue> values) {
+    return new Edit(
+        Edit.Kind.UPSERT,
+        IntStream.range(0, values.size())
+            .mapToObj(
+                column ->
+                    counters.contains(column)
+                        ? new Edit.Former(column, new SqliteValue.Int(0), true)
+                        : new Edit.Former(column, values.get(column), false))
+            .toList());
   }
 
   /** The groups that have one of these columns; a counter is a group of its own here. */

@@ -29,7 +29,9 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
     /** An update that leaves the columns of the table's UNIQUE indexes alone. */
     PATCH_KEEPING_UNIQUE,
     /** An update that sets them. */
-    PATCH_SETTING_UNIQUE;
+    PATCH_SETTING_UNIQUE,
+    /** An insert whose counters add to those of a row that another node has inserted. */
+    UPSERT;
 
     @SuppressWarnings("EnumOrdinal")
     public int number() {
@@ -110,6 +112,6 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
 
   /** Whether the image's unique values are the resulting row's, whatever was under the key. */
   public boolean claims() {
-    return !isPatch() || kind == Kind.PATCH_SETTING_UNIQUE;
+    return !isPatch() || kind == Kind.PATCH_SETTING_UNIQUE || kind == Kind.UPSERT;
   }
 }

@@ -2,6 +2,7 @@ package dev.marmot.sqlite;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Finds rows whose declared foreign keys do not hold, in tables that merge
@@ -16,7 +17,14 @@ public interface ForeignKeyChecks {
   boolean isReferenced(RowImage parent);
 
   /** The stored rows that reference one of these removed rows; a tombstone serves for its key. */
-  List<Orphan> childrenOf(List<RowImage> parents);
+  default List<Orphan> childrenOf(List<RowImage> parents) {
+    return childrenOf(parents, parent -> false);
+  }
+
+  /**
+   * @param replaced whether the row under a parent's key is another one, and so does not count
+   */
+  List<Orphan> childrenOf(List<RowImage> parents, Predicate<RowImage> replaced);
 
   /** The places of all references of the image's table, as in {@link Orphan#places}. */
   List<Integer> references(RowImage child);
@@ -28,7 +36,14 @@ public interface ForeignKeyChecks {
   List<RowImage> arrivingChildrenOf(List<RowImage> parents);
 
   /** The references of a stored row to primary keys that do not exist. */
-  List<Orphan> missingParentsOf(RowImage child);
+  default List<Orphan> missingParentsOf(RowImage child) {
+    return missingParentsOf(child, parent -> false);
+  }
+
+  /**
+   * @param replaced as in {@link #childrenOf(List, Predicate)}
+   */
+  List<Orphan> missingParentsOf(RowImage child, Predicate<RowImage> replaced);
 
   /** The newest conflict log entry after a position that says that the row was displaced. */
   Optional<Conflict> displacement(RowImage parent, long after);

@@ -26,6 +26,8 @@ public enum MergeRule {
   OVERWRITTEN_IS_LOGGED_ONCE,
   /** An update in flight that loses to a delete would be logged by its origin and again by all. */
   DROPPED_IS_LOGGED_ONCE,
+  /** The origin would give that entry to a later update, and the nodes' logs would differ. */
+  FORGOTTEN_VERSIONS_COUNT,
   /** The outdated unique value in an after-image would displace the row that has it now. */
   ONLY_CLAIMS_DISPLACE,
   /** A displaced row would stay away although its origin has given it a free unique value. */
@@ -94,12 +96,24 @@ public enum MergeRule {
   CHILDREN_FOLLOW_NEW_KEYS,
   /** An old row would be deleted with a parent whose key two nodes have inserted. */
   OLD_CHILDREN_STAY,
+  /** Other children of such a parent would pass to the later row without an entry. */
+  PASSED_CHILDREN_ARE_LOGGED,
+  /** A child would pass to another row, which was inserted after its parent was deleted. */
+  REUSED_KEYS_ARE_DELETES,
+  /** The same where the child is ordered first. */
+  PENDING_REUSE_COUNTS,
   /** Each node would log an orphan at the position at which it meets it. */
   ORPHANS_ARE_LOGGED_ONCE,
   /** A lagging node's repair would overwrite what an application has written since. */
   REPAIRS_YIELD,
+  /** Its own file would show the repair in place of that write until the repair is ordered. */
+  PENDING_REPAIRS_YIELD,
+  /** Each node whose repair meets a delete would log the row as its application's write. */
+  LOST_REPAIRS_ARE_NO_LOSS,
   /** An old row would be deleted because another row has got the same UNIQUE value. */
   FIRST_CLAIM_WINS,
+  /** A node would show a later claim while the first one waits for a pending row. */
+  DEFERRED_CLAIMS_COUNT,
   /** The same where the transaction that lost has given the former value to another row. */
   UNDO_FREES_VALUES,
   /** Concurrent changes of a counter would together violate its CHECK. */

@@ -64,6 +64,9 @@ public interface MergeTarget {
   /** Whether exactly one version of the row is on its way, and has the image's values. */
   boolean isInFlight(ReplicaRow row);
 
+  /** Whether the pending writes of the key are known to delete a row and then insert one. */
+  boolean reinserts(ReplicaRow row);
+
   /**
    * Whether the pending writes of the key may include the insert of a new row.
    *

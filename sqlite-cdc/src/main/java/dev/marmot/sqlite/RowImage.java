@@ -126,6 +126,11 @@ public record RowImage(
     return resent && (edit.isPatch() || edit.replaces());
   }
 
+  /** Whether its application has inserted it in place of a row that it had deleted. */
+  public boolean reusesKey() {
+    return edit.kind() == Edit.Kind.INSERT && !inserted && !resent && !movable;
+  }
+
   /** The same with its values, and the former values of a patch, converted alike. */
   public RowImage converted(UnaryOperator<List<SqliteValue>> conversion) {
     RowImage after = with(conversion.apply(values));

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Finds orphans in the write connection's file. Confined to one apply transaction. */
@@ -70,19 +71,19 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
   }
 
   @Override
-  public List<Orphan> childrenOf(List<RowImage> parents) {
+  public List<Orphan> childrenOf(List<RowImage> parents, Predicate<RowImage> replaced) {
     List<Orphan> found = new ArrayList<>();
     byTable(parents)
         .forEach(
             (table, rows) ->
                 keys().to(table).stream()
                     .filter(this::merges)
-                    .forEach(key -> in.open().run(WHAT, () -> addChildren(key, rows, found))));
+                    .forEach(key -> in.open().run(WHAT, () -> addChildren(key, rows, replaced, found))));
     return found;
   }
 
   private void addChildren(
-      DeclaredForeignKeys.Declared key, List<RowImage> parents, List<Orphan> found)
+      DeclaredForeignKeys.Declared key, List<RowImage> parents, Predicate<RowImage> replaced, List<Orphan> found)
       throws SQLException {
     Map<List<SqliteValue>, RowImage> byValues = new LinkedHashMap<>();
     parents.forEach(
@@ -96,7 +97,7 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
         RowImage child = table.image(stored, table.keys().keyHash(table.keys().encode(childKey)));
         List<SqliteValue> values = at(key.from(), child, key.child()).orElseThrow();
         RowImage parent = key.toPrimaryKey() ? parent(key, values) : byValues.get(values);
-        if (parent != null && !keys().hasParent(key, values) && !isKept(parent)) {
+        if (parent != null && isGone(key, values, parent, replaced)) {
           found.add(orphan(key, child, parent));
         }
       }
@@ -149,19 +150,29 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
   }
 
   @Override
-  public List<Orphan> missingParentsOf(RowImage child) {
+  public List<Orphan> missingParentsOf(RowImage child, Predicate<RowImage> replaced) {
     List<Orphan> found = new ArrayList<>();
     for (DeclaredForeignKeys.Declared key : keys().from(child.table())) {
       Optional<List<SqliteValue>> values =
           key.toPrimaryKey() && merges(key) ? at(key.from(), child, key.child()) : Optional.empty();
-      if (values.isPresent() && !in.open().get(WHAT, () -> keys().hasParent(key, values.get()))) {
+      if (values.isPresent()) {
         RowImage parent = in.open().get(WHAT, () -> parent(key, values.get()));
-        if (!isKept(parent)) {
+        if (in.open().get(WHAT, () -> isGone(key, values.get(), parent, replaced))) {
           found.add(in.open().get(WHAT, () -> orphan(key, child, parent)));
         }
       }
     }
     return found;
+  }
+
+  private boolean isGone(
+      DeclaredForeignKeys.Declared key,
+      List<SqliteValue> values,
+      RowImage parent,
+      Predicate<RowImage> replaced)
+      throws SQLException {
+    return (key.toPrimaryKey() && replaced.test(parent))
+        || (!keys().hasParent(key, values) && !isKept(parent));
   }
 
   private boolean isKept(RowImage parent) {

@@ -217,9 +217,21 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean isInFlight(ReplicaRow row) {
+    if (keeps(MergeRule.FORGOTTEN_VERSIONS_COUNT)
+        && (hasLostLocalWrites(row)
+            || recall(row, rows -> Optional.of(rows.sendsForgotten(row.image(), covered)))
+                .orElse(false))) {
+      return false;
+    }
     return recall(row, rows -> rows.onlyVersionAfter(row.image(), covered))
         .filter(row.image()::sameContent)
         .isPresent();
+  }
+
+  @Override
+  public boolean reinserts(ReplicaRow row) {
+    return !hasLostLocalWrites(row)
+        && recall(row, rows -> rows.inserts(row.image(), covered, true)).orElse(false);
   }
 
   @Override

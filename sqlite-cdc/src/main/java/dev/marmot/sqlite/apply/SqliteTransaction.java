@@ -264,6 +264,12 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public void learn(Conflict conflict) {
+    conflict(conflict);
+    open.run("log a conflict", () -> side.kept().conflicts().raiseWinner(conflict));
+  }
+
+  @Override
   public void settleUpTo(long maxSeq) {
     open.run("settle keys", () -> side.pending().settleUpTo(maxSeq));
   }

@@ -106,6 +106,11 @@ final class TableCheck {
           "do not store its rowids, or declare a key; see docs/concepts/keys.md");
     } else if (table.keyKind() == KeyKind.ROWID_ALIAS && countsUp(table)) {
       countedKey(subject, autoincrement.contains(table.name()));
+    } else if (isReferenced(table)) {
+      findings.warning(
+          subject,
+          "the application chooses its keys, and other rows reference them: where two nodes insert different rows under one key, the children of both belong to the later row",
+          "use keys that are unique across nodes, such as UUIDs, or insert on one node only" + KEYS);
     } else {
       findings.note(
           subject,
@@ -116,6 +121,16 @@ final class TableCheck {
       nullKeys(table, subject);
     }
     largeRows(table, subject);
+  }
+
+  private boolean isReferenced(TableSchema table) throws SQLException {
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT 1 FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name,'main') AS f"
+                + " WHERE t.type='table' AND t.rootpage>0 AND f.\"table\"=?1 COLLATE NOCASE LIMIT 1")) {
+      return query.bind(1, table.name()).number(0) == 1;
+    }
   }
 
   private void countedKey(String subject, boolean declared) throws SQLException {

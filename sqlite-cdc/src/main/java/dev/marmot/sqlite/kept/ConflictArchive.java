@@ -151,12 +151,12 @@ public final class ConflictArchive {
             connection,
             "INSERT INTO __marmot_conflict("
                 + ConflictLog.HEAD
-                + ",time,winning_origin,image) VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9)")) {
+                + ",time,image) VALUES(?1,?2,?3,?4,?5,?6,?7,?8,?9)")) {
       for (ConflictRow row : rows) {
         ConflictHead head = row.head();
         insert.bind(1, id++).bind(2, head.position()).bind(3, head.key().table());
         insert.bind(4, head.key().canonical()).bind(5, head.reason()).bind(6, head.losingOrigin());
-        insert.bind(7, row.timeMillis()).bind(8, row.winningOrigin()).bind(9, row.image()).update();
+        insert.bind(7, head.winningOrigin()).bind(8, row.timeMillis()).bind(9, row.image()).update();
       }
     }
     return id;

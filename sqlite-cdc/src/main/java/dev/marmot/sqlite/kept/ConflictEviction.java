@@ -76,7 +76,7 @@ public final class ConflictEviction {
     try (Query query =
         new Query(
             connection,
-            "SELECT %s,time,winning_origin,image FROM main.__marmot_conflict WHERE %s"
+            "SELECT %s,time,image FROM main.__marmot_conflict WHERE %s"
                     .formatted(ConflictLog.HEAD, condition)
                 + " AND id<(SELECT max(id) FROM main.__marmot_conflict)"
                 + " ORDER BY position,tbl,k LIMIT ?1")) {
@@ -87,7 +87,7 @@ public final class ConflictEviction {
                 byte[] image = row.bytes(8);
                 rows.add(
                     new ConflictRow(
-                        ConflictLog.head(row), row.number(6), (int) row.number(7), image));
+                        ConflictLog.head(row), row.number(7), image));
                 bytes[0] += image.length;
                 return bytes[0] < BATCH_BYTES;
               });

@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /**
  * The identity of a conflict log entry: position, key hash, reason and losing node. It does not
@@ -43,16 +44,28 @@ public final class ConflictKeys {
   /** The entries that are not in the conflict table of a connection. */
   public static List<ConflictHead> lacking(Connection connection, List<ConflictHead> heads)
       throws SQLException {
+    return lacking(connection, heads, head -> 0);
+  }
+
+  private static List<ConflictHead> lacking(
+      Connection connection, List<ConflictHead> heads, ToIntFunction<ConflictHead> leastWinner)
+      throws SQLException {
     List<ConflictHead> lacking = new ArrayList<>();
-    try (Query same = new Query(connection, SAME)) {
+    try (Query same = new Query(connection, SAME + " AND winning_origin>=?5")) {
       for (ConflictHead head : heads) {
         same.bind(1, head.position()).bind(2, head.key().canonical()).bind(3, head.reason());
-        if (same.bind(4, head.losingOrigin()).number(0) == 0) {
+        if (same.bind(4, head.losingOrigin()).bind(5, leastWinner.applyAsInt(head)).number(0) == 0) {
           lacking.add(head);
         }
       }
     }
     return lacking;
+  }
+
+  /** The entries that it lacks, and those for which it names a lower winner. */
+  public static List<ConflictHead> lackingOrOutranked(
+      Connection connection, List<ConflictHead> heads) throws SQLException {
+    return lacking(connection, heads, ConflictHead::winningOrigin);
   }
 
   /** Rewrites the keys that an earlier release stored and removes duplicates. In a transaction. */

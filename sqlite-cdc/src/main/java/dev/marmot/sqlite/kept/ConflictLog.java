@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 
 /** Images that lost against a concurrent write. Confined to the thread of its connection. */
 public final class ConflictLog implements AutoCloseable {
-  static final String HEAD = "id,position,tbl,k,reason,losing_origin";
+  static final String HEAD = "id,position,tbl,k,reason,losing_origin,winning_origin";
 
   private static final String ENTRY =
       "SELECT id,time,losing_origin,winning_origin,position,reason,image"
@@ -33,6 +33,7 @@ public final class ConflictLog implements AutoCloseable {
   private final IntSupplier most;
   private final Query add;
   private final Query replace;
+  private final Query raise;
   private final Query image;
   private final Query trim;
   private final Query count;
@@ -59,6 +60,12 @@ public final class ConflictLog implements AutoCloseable {
         new Query(
             connection,
             "UPDATE main.__marmot_conflict SET image=?5 WHERE id IN (" + ConflictKeys.SAME + ")");
+    raise =
+        new Query(
+            connection,
+            "UPDATE main.__marmot_conflict SET winning_origin=?5 WHERE winning_origin<?5 AND id IN ("
+                + ConflictKeys.SAME
+                + ")");
     image =
         new Query(
             connection,
@@ -126,7 +133,8 @@ public final class ConflictLog implements AutoCloseable {
         row.number(1),
         new RowKey(row.text(2), row.bytes(3)),
         row.text(4),
-        (int) row.number(5));
+        (int) row.number(5),
+        (int) row.number(6));
   }
 
   /** How many there are of each reason. */
@@ -165,13 +173,16 @@ public final class ConflictLog implements AutoCloseable {
 
   private boolean hasImage(Conflict conflict, long position) throws SQLException {
     List<RowImage> images = new ArrayList<>();
-    image
+    identify(image, conflict, position).forEach(row -> images.add(Images.of(row.bytes(0))));
+    return images.stream().anyMatch(it -> it.values().equals(conflict.losing().values()));
+  }
+
+  private static Query identify(Query query, Conflict conflict, long position) throws SQLException {
+    return query
         .bind(1, position)
         .bind(2, ConflictKeys.of(conflict.losing()))
         .bind(3, conflict.reason().name())
-        .bind(4, conflict.losingOrigin())
-        .forEach(row -> images.add(Images.of(row.bytes(0))));
-    return images.stream().anyMatch(it -> it.values().equals(conflict.losing().values()));
+        .bind(4, conflict.losingOrigin());
   }
 
   /** Adds an entry; false if one with its identity has another image. */
@@ -187,12 +198,14 @@ public final class ConflictLog implements AutoCloseable {
     }
   }
 
+  /** Only for learned entries: other nodes read an entry once, and would miss any other change. */
+  public void raiseWinner(Conflict conflict) throws SQLException {
+    identify(raise, conflict, conflict.position()).bind(5, conflict.winningOrigin()).update();
+  }
+
   private boolean insert(RowKey key, Conflict conflict, long position) throws SQLException {
     grown = true;
-    return add.bind(1, position)
-            .bind(2, ConflictKeys.of(conflict.losing()))
-            .bind(3, conflict.reason().name())
-            .bind(4, conflict.losingOrigin())
+    return identify(add, conflict, position)
             .bind(5, Sql.fold(key.table()))
             .bind(6, clock.millis())
             .bind(7, conflict.winningOrigin())
@@ -201,14 +214,10 @@ public final class ConflictLog implements AutoCloseable {
         > 0;
   }
 
-  /** The same, but an entry that is there gets the newer image. */
+  /** Like {@link #add}, but an entry that is there gets the newer image. */
   public void replace(RowKey key, Conflict conflict) throws SQLException {
-    replace
-        .bind(1, conflict.position())
-        .bind(2, ConflictKeys.of(conflict.losing()))
-        .bind(3, conflict.reason().name());
-    if (replace.bind(4, conflict.losingOrigin()).bind(5, Images.bytes(conflict.images())).update()
-        == 0) {
+    Query same = identify(replace, conflict, conflict.position());
+    if (same.bind(5, Images.bytes(conflict.images())).update() == 0) {
       add(key, conflict);
     }
   }
@@ -258,7 +267,7 @@ public final class ConflictLog implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     writers.close();
-    for (Query query : List.of(add, replace, image, trim, count)) {
+    for (Query query : List.of(add, replace, raise, image, trim, count)) {
       query.close();
     }
   }

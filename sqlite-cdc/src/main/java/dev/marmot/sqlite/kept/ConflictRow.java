@@ -7,4 +7,4 @@ import dev.marmot.sqlite.ConflictHead;
  *
  * @param image the encoded images
  */
-public record ConflictRow(ConflictHead head, long timeMillis, int winningOrigin, byte[] image) {}
+public record ConflictRow(ConflictHead head, long timeMillis, byte[] image) {}

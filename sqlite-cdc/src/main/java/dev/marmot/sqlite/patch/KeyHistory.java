@@ -45,6 +45,9 @@ final class KeyHistory {
   private boolean deleted;
   private boolean updated;
 
+  /** The newest change set whose version was forgotten; it may still be on its way. */
+  private long forgottenUpTo;
+
   // The captured versions. A bulk write has one for each key, and that one needs no objects.
   private List<Sent> several = List.of();
   private boolean hasOne;
@@ -185,7 +188,7 @@ final class KeyHistory {
   }
 
   private boolean isPatchOfBefore(RowImage image) {
-    return before != null && image.edit().isPatch() && !image.tombstone();
+    return before != null && isUpdate(image) && image.edit().isPatch() && !image.tombstone();
   }
 
   /** What was captured after this change log row will never be ordered. */
@@ -205,6 +208,7 @@ final class KeyHistory {
 
   /** The row in the file is no longer based on any write so far. */
   void forget() {
+    versions().forEach(version -> forgottenUpTo = Math.max(forgottenUpTo, version.maxSeq()));
     keep(List.of());
     forgetWrites();
   }
@@ -239,6 +243,10 @@ final class KeyHistory {
     List<Sent> sent = versions();
     int last = lastIndex(sent, maxSeq);
     return unpack(last < 0 ? before : sent.get(last).image());
+  }
+
+  boolean hasForgottenAfter(long maxSeq) {
+    return forgottenUpTo > maxSeq;
   }
 
   int versionsAfter(long maxSeq) {
@@ -340,7 +348,8 @@ final class KeyHistory {
   }
 
   private static boolean isUpdate(RowImage image) {
-    return image.edit().isPatch() || image.edit().kind() == Edit.Kind.WHOLE;
+    Edit.Kind kind = image.edit().kind();
+    return kind == Edit.Kind.WHOLE || (image.edit().isPatch() && kind != Edit.Kind.UPSERT);
   }
 
   private static boolean isWholeAfter(Sent version, long applied) {

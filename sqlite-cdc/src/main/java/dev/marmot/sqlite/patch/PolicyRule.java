@@ -40,7 +40,9 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
      */
     FOLLOW("TABLE or *"),
     /** Orphans in the table are logged and kept. */
-    REPORT("TABLE or *");
+    REPORT("TABLE or *"),
+    /** The counters of rows that two nodes insert under one key are added. */
+    UPSERT("TABLE or *");
 
     private final String syntax;
 

@@ -59,6 +59,11 @@ public final class RememberedRows {
         row, history -> history.versionsAfter(maxSeq) == 1 ? history.at(Long.MAX_VALUE) : null);
   }
 
+  /** Whether a version of a row that was replaced since may still be on its way after them. */
+  public boolean sendsForgotten(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.hasForgottenAfter(maxSeq)).orElse(false);
+  }
+
   /** The key that a pending UPDATE has given a row which is gone from the file. */
   public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
     return images.locked(

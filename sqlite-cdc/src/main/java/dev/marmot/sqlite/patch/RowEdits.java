@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.patch;
 
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
@@ -116,12 +117,23 @@ public final class RowEdits {
           : row.edited(Edit.DELETE, over);
     }
     if (reinserted || before.tombstone()) {
-      return row.edited(Edit.INSERT, over);
+      return reinserted ? row.edited(Edit.INSERT, over) : insert(row, history, over);
     }
     RowImage patch =
         row.edited(
             history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
     return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
+  }
+
+  private RowImage insert(RowImage row, KeyHistory history, boolean over) {
+    if (policy.says(PolicyRule.Kind.UPSERT, row.table())) {
+      ColumnGroups groups = history.table().groups(policy, options);
+      RowImage upsert = row.edited(groups.upsert(row.values()), over);
+      if (!groups.counters().isEmpty() && Slicer.rawBytes(upsert) <= options.maxRowBytes()) {
+        return upsert;
+      }
+    }
+    return row.edited(Edit.INSERT, over);
   }
 
   /** A whole row could not yield, so it travels as an update and is not marked. */

@@ -182,7 +182,7 @@ public final class KeptView {
   /** Those of another node's conflict log that this one neither has nor has removed. */
   public List<ConflictHead> lackingConflicts(List<ConflictHead> theirs) {
     List<ConflictHead> lacking =
-        status().read("read the conflict log", c -> ConflictKeys.lacking(c, theirs));
+        status().read("read the conflict log", c -> ConflictKeys.lackingOrOutranked(c, theirs));
     return retention.map(archive -> archive.notRemoved(lacking)).orElse(lacking);
   }
 
@@ -193,7 +193,7 @@ public final class KeptView {
       RowKey key = new RowKey(one.losing().table(), ConflictKeys.of(one.losing()));
       heads.add(
           new ConflictHead(
-              heads.size(), one.position(), key, one.reason().name(), one.losingOrigin()));
+              heads.size(), one.position(), key, one.reason().name(), one.losingOrigin(), one.winningOrigin()));
     }
     return lackingConflicts(heads).stream().map(head -> theirs.get((int) head.id())).toList();
   }

@@ -73,6 +73,10 @@ public final class PolicyView {
         return Optional.of("the table has no stored column " + column + " outside its key");
       }
     }
+    if (rule.kind() == PolicyRule.Kind.UPSERT
+        && ties.columns().stream().noneMatch(column -> policy.counts(name, column))) {
+      return Optional.of("the table has no declared counter");
+    }
     return rule.kind() == PolicyRule.Kind.COUNTER
         ? rule.columns().stream().findAny().flatMap(ties::whyNoCounter)
         : Optional.empty();

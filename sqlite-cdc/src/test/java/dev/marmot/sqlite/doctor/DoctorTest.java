@@ -198,7 +198,8 @@ class DoctorTest {
             w -> w.startsWith("table hidden: it is not replicated: it declares no primary key"))
         .anyMatch(w -> w.startsWith("table nulls: it is not replicated: rows of it have NULL"));
     assertThat(whats(report, Level.WARNING))
-        .hasSize(4)
+        .hasSize(5)
+        .anyMatch(w -> w.startsWith("table parent: the application chooses its keys, and other"))
         .anyMatch(w -> w.startsWith("table own: its rows replicate by rowid"))
         .anyMatch(w -> w.startsWith("file: its encoding is UTF-16le"))
         .anyMatch(w -> w.startsWith("file: rows refer to rows that are missing: child (1)"))

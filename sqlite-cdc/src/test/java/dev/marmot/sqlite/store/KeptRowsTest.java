@@ -133,6 +133,33 @@ final class KeptRowsTest extends WithReplicas {
   }
 
   @Test
+  void conflict_withTwoWinners_endsWithTheSameOneOnBothNodes() throws SQLException {
+    Replica a = open(1, TABLE);
+    Replica b = open(2, TABLE);
+    a.run("INSERT INTO t VALUES('a',1)");
+    RowImage image = a.capture().orElseThrow().rows().get(0);
+    log(a, new Conflict(image, 1, 3, 41, Reason.UNDONE));
+    log(b, new Conflict(image, 1, 2, 41, Reason.UNDONE));
+
+    assertThat(a.store.kept().lackingConflicts(b.store.kept().conflictHeads(0, 10))).isEmpty();
+    assertThat(b.store.kept().lackingConflicts(a.store.kept().conflictHeads(0, 10))).hasSize(1);
+    log(a, b.store.kept().conflict(1, false).orElseThrow());
+    log(b, a.store.kept().conflict(1, false).orElseThrow());
+
+    assertThat(b.store.kept().conflictHeads(0, 10))
+        .isEqualTo(a.store.kept().conflictHeads(0, 10))
+        .extracting(ConflictHead::winningOrigin)
+        .containsExactly(3);
+  }
+
+  private static void log(Replica replica, Conflict conflict) {
+    try (ApplyTransaction transaction = replica.store.begin()) {
+      transaction.learn(conflict);
+      transaction.commit();
+    }
+  }
+
+  @Test
   void heldRow_isFoundByItsNextImage_alsoWhenTheTableCameInBetween() throws SQLException {
     Replica a = open(1, TABLE);
     Replica b = open(2, "CREATE TABLE other(x)");

@@ -29,7 +29,9 @@ public enum WireFeature {
    */
   MERGING(3),
   /** {@code Record.undoable} and repairs: an older node would delete the row that came first. */
-  UNDO(4);
+  UNDO(4),
+  /** The policy's rule {@code upsert}, and its {@code Row.kind}: an older node can read neither. */
+  UPSERTS(4);
 
   private final int format;
 

@@ -57,7 +57,8 @@ public final class ConflictCalls {
               .setTable(head.key().table())
               .setKey(ByteString.copyFrom(head.key().canonical()))
               .setReason(head.reason())
-              .setLosingOrigin(head.losingOrigin()));
+              .setLosingOrigin(head.losingOrigin())
+              .setWinningOrigin(head.winningOrigin()));
     }
     return reply.build();
   }
@@ -72,7 +73,8 @@ public final class ConflictCalls {
                     head.getPosition(),
                     new RowKey(head.getTable(), head.getKey().toByteArray()),
                     head.getReason(),
-                    head.getLosingOrigin()))
+                    head.getLosingOrigin(),
+ head.getWinningOrigin()))
         .toList();
   }
 

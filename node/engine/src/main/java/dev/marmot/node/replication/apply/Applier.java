@@ -310,7 +310,7 @@ public final class Applier {
     echoes.look();
     observer.writing();
     try (ApplyTransaction tx = store.begin()) {
-      conflicts.forEach(tx::conflict);
+      conflicts.forEach(tx::learn);
       rowRules(tx).finish(); // the transaction has read what is pending now
       tx.commit();
     }

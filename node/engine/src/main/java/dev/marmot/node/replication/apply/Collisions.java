@@ -147,8 +147,24 @@ final class Collisions {
         return Outcome.LOST;
       }
     }
-    boolean claims = own && step.claims() && !row.image().isRepair() && !target.isCopy();
-    return claims && undo.lostOwn(step, this::isAboutToChange) ? Outcome.LOST : outcome;
+    boolean claims = step.claims() && !row.image().isRepair() && !target.isCopy();
+    return claims
+            && (own ? undo.lostOwn(step, this::isAboutToChange) : losesToDeferred(step, undo))
+        ? Outcome.LOST
+        : outcome;
+  }
+
+  private boolean losesToDeferred(Step step, UniqueRepair undo) {
+    if (step.pending() || !tx.merging().orElseThrow().keeps(MergeRule.DEFERRED_CLAIMS_COUNT)) {
+      return false;
+    }
+    Optional<RowImage> first =
+        step.row().parkedColliders().stream()
+            .map(parked -> tx.row(parked.image()).image())
+            .filter(it -> !isAboutToChange(it))
+            .findFirst();
+    first.ifPresent(winner -> undo.lost(step.row().image(), winner));
+    return first.isPresent();
   }
 
   /** Whether a pending row's value is no new claim of this node's application. */

@@ -48,6 +48,9 @@ final class ForeignKeyRepair {
   /** Key hashes of removed rows whose children are all concurrent with the removal. */
   private final Set<Long> contested = new HashSet<>();
 
+  /** Key hashes of removed rows whose keys the change set gives to other rows. */
+  private final Set<Long> reused = new HashSet<>();
+
   /** By table, whether it has references. */
   private final Map<String, Boolean> children = new HashMap<>();
 
@@ -101,6 +104,33 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** Call before another node's row that {@linkplain RowImage#reusesKey reuses a key} is stored. */
+  void reusing(ReplicaRow row) {
+    RowImage image = row.image();
+    if (enabled
+        && checks.isReferenced(image)
+        && window.insertedAt(image.keyHash(), cause.base(), cause.origin(), cause.file()) < 0
+        && target.keeps(MergeRule.REUSED_KEYS_ARE_DELETES)) {
+      Optional<RowImage> deleted = row.stored().filter(it -> !it.sameContent(image));
+      deleted.ifPresent(removed::add);
+      deleted.ifPresent(it -> reused.add(it.keyHash()));
+    }
+  }
+
+  /** Whether this node has deleted the ordered row, and has put another one under its key. */
+  private boolean isReusedHere(RowImage parent) {
+    ReplicaRow row = tx.row(parent);
+    if (row.pending().isEmpty()
+        || !target.reinserts(row)
+        || !target.keeps(MergeRule.PENDING_REUSE_COUNTS)) {
+      return false;
+    }
+    Optional<RowImage> seen = target.seen(row);
+    return seen.isEmpty()
+        ? target.isUntouched(row)
+        : !seen.get().tombstone() && row.stored().filter(seen.get()::sameContent).isEmpty();
+  }
+
   /** A row has left the file, because another node deleted it. */
   void removed(RowImage row) {
     if (enabled) {
@@ -148,7 +178,8 @@ final class ForeignKeyRepair {
   /** Call after all rows are written. */
   void run() {
     for (RowImage row : List.copyOf(written)) {
-      for (Orphan orphan : checks.missingParentsOf(row)) {
+      boolean foreign = !cause.own() && target.hasPendingKeys() && tx.row(row).pending().isEmpty();
+      for (Orphan orphan : checks.missingParentsOf(row, it -> foreign && isReusedHere(it))) {
         if (isPending(orphan.parent())
             || isUnseen(orphan.parent())
             || displacement(orphan.parent()).isPresent()) {
@@ -163,7 +194,7 @@ final class ForeignKeyRepair {
             .forEach(this::repair);
         continue;
       }
-      List<Orphan> orphans = checks.childrenOf(List.copyOf(removed));
+      List<Orphan> orphans = checks.childrenOf(List.copyOf(removed), it -> reused.contains(it.keyHash()));
       removed.clear();
       for (Orphan orphan : orphans) {
         if (contested.contains(orphan.parent().keyHash())
@@ -429,14 +460,16 @@ final class ForeignKeyRepair {
     return writer == null ? -1 : writer.position();
   }
 
-  /** The node whose application has written the row last; 0 if that is not known. */
+  /** The origin of that write; 0 if it is not known. */
+  int orderedBy(RowImage row) {
+    WriterEntry writer = window.lastWriter(row.keyHash());
+    return writer == null ? 0 : writer.origin();
+  }
+
+  /** The same, unless this node's application has written the row since. */
   int writer(RowImage image) {
     ReplicaRow row = tx.row(image);
-    WriterEntry writer = window.lastWriter(image.keyHash());
-    if (row.pending().isPresent() && !target.isRepair(row)) {
-      return cause.self();
-    }
-    return writer == null ? 0 : writer.origin();
+    return row.pending().isPresent() && !target.isRepair(row) ? cause.self() : orderedBy(image);
   }
 
   /** Gives a reference other values; false if a constraint refuses them. */

@@ -113,6 +113,11 @@ final class MergeRules {
     if (result != null && !stays && one.local() == null && result.image().tombstone()) {
       repair.removing(result, applying.own());
     }
+    if (row.image().reusesKey()
+        && !applying.own()
+        && (one.local() == null || !one.local().inserts())) {
+      repair.reusing(row);
+    }
     if (result == null && !stays) {
       orderedIsUnknown(row);
     }
@@ -149,7 +154,7 @@ final class MergeRules {
     if (!moves && !unique.decides(row) && !repair.watches(sent)) {
       return;
     }
-    if (sent.edit().kind() == Edit.Kind.INSERT) {
+    if (sent.edit().kind() == Edit.Kind.INSERT || creates(row, ordered)) {
       earlier.add(sent.keyOnly());
       return;
     }
@@ -164,6 +169,10 @@ final class MergeRules {
     } else if (sent.inserted() && row.stored().isEmpty()) {
       earlier.add(sent.keyOnly());
     }
+  }
+
+  private static boolean creates(ReplicaRow row, @Nullable RowImage ordered) {
+    return row.image().edit().kind() == Edit.Kind.UPSERT && (ordered == null || ordered.tombstone());
   }
 
   private static boolean differ(RowImage stored, RowImage sent, List<Integer> columns) {

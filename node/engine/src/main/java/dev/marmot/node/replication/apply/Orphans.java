@@ -1,7 +1,10 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
+import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -9,6 +12,7 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * to one change set.
  */
 final class Orphans {
+  private final ApplyTransaction tx;
   private final WriterWindow window;
   private final ChangeSet changes;
   private final Collisions collisions;
@@ -29,12 +34,13 @@ final class Orphans {
   private @Nullable Set<Long> arriving;
 
   Orphans(
+      ApplyTransaction tx,
       WriterWindow window,
       ChangeSet changes,
       Collisions collisions,
-      int self,
-      Optional<MergeTarget> merging) {
-    this.merging = merging;
+      int self) {
+    this.tx = tx;
+    this.merging = tx.merging();
     this.window = window;
     this.changes = changes;
     this.collisions = collisions;
@@ -54,11 +60,9 @@ final class Orphans {
    * @param row whose image {@link #displaces} a row that its origin had not seen
    */
   void of(ReplicaRow row, boolean own) {
-    Optional<RowImage> earlier =
-        (own ? row.hidden() : row.stored())
-            .filter(it -> !it.tombstone() && !it.sameContent(row.image()));
-    if (earlier.isEmpty() || (!own && insertsToo(row))) {
-      return; // then this node's row is the later one
+    Optional<RowImage> earlier = earlier(row, own);
+    if (earlier.isEmpty()) {
+      return;
     }
     Deque<ReplicaRow> found = new ArrayDeque<>(row.dependents());
     if (!own && row.pending().isPresent() && row.colliders().isEmpty()) {
@@ -84,6 +88,36 @@ final class Orphans {
         target.get().notUndone(collisions.keptOrphan(child.image(), loser(child)));
       }
     }
+  }
+
+  /**
+   * The same for any other insert. Both rows may stand for one thing, so the children of the earlier
+   * one stay.
+   */
+  void logPassing(ReplicaRow row, boolean own) {
+    RowImage image = row.image();
+    long seenUpTo = image.over() ? -1 : changes.base();
+    if ((!image.over() && !window.hasUnseen(changes))
+        || window.insertedAt(image.keyHash(), seenUpTo, changes.origin(), changes.file()) < 0
+        || !merging.orElseThrow().keeps(MergeRule.PASSED_CHILDREN_ARE_LOGGED)) {
+      return;
+    }
+    ForeignKeyChecks checks = merging.orElseThrow().foreignKeys();
+    if (checks.any() && checks.isReferenced(image) && earlier(row, own).isPresent()) {
+      for (Orphan orphan : checks.childrenOf(List.of(image), parent -> true)) {
+        ReplicaRow child = tx.row(orphan.child());
+        if (belongsToEarlier(child, own)) {
+          var unused = collisions.keptOrphan(child.image(), loser(child));
+        }
+      }
+    }
+  }
+
+  /** The different row that the image replaces; empty if this node's own insert is later still. */
+  private Optional<RowImage> earlier(ReplicaRow row, boolean own) {
+    return (own ? row.hidden() : row.stored())
+        .filter(it -> !it.tombstone() && !it.sameContent(row.image()))
+        .filter(it -> own || !insertsToo(row));
   }
 
   /**

@@ -99,6 +99,9 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     if (groups.isEmpty() || (target.keeps(MergeRule.WHOLE_IN_FLIGHT) && !target.beginRebase(row))) {
       return seen;
     }
+    if (isOutdatedRepair(row, groups.get(), seen, local.get(), ordered)) {
+      return write(ordered.content(), local.get()) ? ordered.content() : seen;
+    }
     ColumnGroups.Rebased rebased =
         groups.get().rebase(seen.values(), local.get().values(), ordered.values());
     if (rebased.row().equals(local.get().values())) {
@@ -111,6 +114,15 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
             || target.violatesCheck(tx.row(local.get()))
             || !target.keeps(MergeRule.REBASE_CHECKS);
     return valid && write(merged, local.get()) ? seen.with(rebased.seen()) : seen;
+  }
+
+  /** It will have no effect when it is ordered, so it must not hide the newer row until then. */
+  private boolean isOutdatedRepair(
+      ReplicaRow row, ColumnGroups groups, RowImage seen, RowImage local, RowImage ordered) {
+    return target.isRepair(row)
+        && !RowPatches.isBasedOn(
+            local.edited(groups.diff(seen.values(), local.values()), false), ordered)
+        && target.keeps(MergeRule.PENDING_REPAIRS_YIELD);
   }
 
   private static boolean fits(RowImage local, RowImage other) {
@@ -175,6 +187,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     RowImage seen = local.seen();
     if (!target.keeps(MergeRule.LOG_LOST_UPDATES)
         || local.isOrdered()
+        || (target.isRepair(row) && target.keeps(MergeRule.LOST_REPAIRS_ARE_NO_LOSS))
         || stored.sameContent(row.image())) {
       return;
     }

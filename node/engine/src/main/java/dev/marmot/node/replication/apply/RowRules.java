@@ -226,7 +226,7 @@ public final class RowRules {
 
   private void removeOrphans(Pass pass) {
     ChangeSet changes = pass.applying.changes();
-    Orphans orphans = new Orphans(window, changes, pass.collisions, self, tx.merging());
+    Orphans orphans = new Orphans(tx, window, changes, pass.collisions, self);
     for (Step step : pass.steps) {
       RowImage image = step.row().image();
       if (Orphans.displaces(image)
@@ -235,6 +235,8 @@ public final class RowRules {
           && tx.isReferenced(image)
           && rules.keep(Rule.ORPHANS_LEAVE)) {
         orphans.of(step.row(), step.own());
+      } else if (image.edit().kind() == Edit.Kind.INSERT) {
+        orphans.logPassing(step.row(), step.own());
       }
     }
   }

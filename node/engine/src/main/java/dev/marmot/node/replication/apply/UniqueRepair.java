@@ -199,11 +199,13 @@ final class UniqueRepair {
   }
 
   private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {
+    int loser = loss.ordered() ? applying.changes().origin() : references.writer(loss.row());
+    int winner = references.orderedBy(loss.winner());
     Conflict entry =
         new Conflict(
             image,
-            loss.ordered() ? applying.changes().origin() : references.writer(loss.row()),
-            references.writer(loss.winner()),
+            loser,
+            winner == loser ? 0 : winner,
             applying.position(),
             reason,
             survivor);

@@ -129,6 +129,7 @@ final class MergeScriptsTest {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
       case "rest", "feed", "blocks", "format" -> cluster.rest();
+      case "stall" -> cluster.logs.stall();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {
         cluster.rest();
@@ -207,6 +208,7 @@ final class MergeScriptsTest {
   }
 
   private static void checkIdentities(MergingCluster cluster) {
+    cluster.rest();
     Map<List<Object>, Set<List<SqliteValue>>> images =
         cluster.nodes.stream()
             .flatMap(node -> node.conflicts().stream())
@@ -216,6 +218,12 @@ final class MergeScriptsTest {
                     MergingCluster::identity,
                     Collectors.mapping(it -> it.losing().values(), Collectors.toSet())));
     assertThat(images.values()).allMatch(versions -> versions.size() == 1);
+  }
+
+  private static String text(SqliteValue key) {
+    return key instanceof SqliteValue.Text text
+        ? new String(text.bytes(), StandardCharsets.UTF_8)
+        : String.valueOf(((SqliteValue.Int) key).value());
   }
 
   /** Of all nodes together, as they exchange them. */
@@ -229,7 +237,7 @@ final class MergeScriptsTest {
                     .formatted(
                         it.reason(),
                         it.losing().table(),
-                        ((SqliteValue.Int) it.losing().key().get(0)).value(),
+                        text(it.losing().key().get(0)),
                         it.lostColumns().isEmpty() ? "" : " " + it.lostColumns()))
         .distinct()
         .sorted()

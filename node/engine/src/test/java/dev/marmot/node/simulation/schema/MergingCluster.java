@@ -88,6 +88,7 @@ final class MergingCluster implements AutoCloseable {
 
   /** Replicates until all nodes are up and quiet. */
   void rest() {
+    logs.resume();
     for (int round = 0; round < CALM_ROUNDS; round++) {
       for (MigratingNode node : nodes) {
         if (!node.isUp()) {

@@ -31,6 +31,8 @@ final class SharedLogs {
   private final List<List<ByteString>> logs = new ArrayList<>();
   private final List<Proposal> proposals = new ArrayList<>();
 
+  private final List<Proposal> stalled = new ArrayList<>();
+
   private record Proposal(
       Copy from, LogId log, ByteString entry, CompletableFuture<LogPosition> answer) {}
 
@@ -52,6 +54,17 @@ final class SharedLogs {
       proposal.answer().complete(new LogPosition(TERM, log.size() - 1L));
     }
     return true;
+  }
+
+  /** Later proposals overtake the present ones, until {@link #resume}. */
+  void stall() {
+    stalled.addAll(proposals);
+    proposals.clear();
+  }
+
+  void resume() {
+    proposals.addAll(stalled);
+    stalled.clear();
   }
 
   void commitAll(RandomGenerator random) {

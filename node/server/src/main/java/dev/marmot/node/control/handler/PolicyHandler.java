@@ -59,10 +59,12 @@ record PolicyHandler(NodeParts node) {
     if (added.isEmpty() && removed.isEmpty()) {
       throw ClusterFaults.invalid("add: must name a rule, such as `counter posts.views`");
     }
-    if (node.peers().clusterFormat() < WireFeature.MERGING.format()) {
+    boolean upserts = added.stream().anyMatch(rule -> rule.kind() == PolicyRule.Kind.UPSERT);
+    if (node.peers().clusterFormat() < (upserts ? WireFeature.UPSERTS : WireFeature.MERGING).format()) {
       throw new ControlException(
           Kind.UNAVAILABLE,
-          "cannot change the policy: not all members are known to support merging; upgrade and start them, then try again");
+          "cannot change the policy: not all members are known to support %s; upgrade and start them, then try again"
+              .formatted(upserts ? "the rule upsert" : "merging"));
     }
     MergePolicy present = view().present();
     for (PolicyRule rule : removed) {
