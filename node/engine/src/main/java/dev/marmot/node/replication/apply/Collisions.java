@@ -147,11 +147,15 @@ final class Collisions {
         return Outcome.LOST;
       }
     }
-    boolean claims = step.claims() && !row.image().isRepair() && !target.isCopy();
-    return claims
-            && (own ? undo.lostOwn(step, this::isAboutToChange) : losesToDeferred(step, undo))
-        ? Outcome.LOST
-        : outcome;
+    if (!step.claims() || target.isCopy()) {
+      return outcome;
+    }
+    boolean lost =
+        own
+            ? (!row.image().isRepair() || !row.parkedColliders().isEmpty())
+                && undo.lostOwn(step, this::isAboutToChange)
+            : losesToDeferred(step, undo);
+    return lost ? Outcome.LOST : outcome;
   }
 
   private boolean losesToDeferred(Step step, UniqueRepair undo) {
@@ -167,9 +171,17 @@ final class Collisions {
     return first.isPresent();
   }
 
-  /** Whether a pending row's value is no new claim of this node's application. */
-  private static boolean cameFirst(ReplicaRow pending, ReplicaRow row, MergeTarget target) {
-    return target.isRepair(pending)
+  /**
+   * Whether a pending row's value is no new claim. Of two repairs the one that is ordered first
+   * stays: otherwise their nodes would undo each other's for ever.
+   */
+  private boolean cameFirst(ReplicaRow pending, ReplicaRow row, MergeTarget target) {
+    boolean meetsRepair =
+        target.isRepair(pending)
+            && !own
+            && claim(row).filter(RowImage::isRepair).isPresent()
+            && target.keeps(MergeRule.FIRST_REPAIR_WINS);
+    return (target.isRepair(pending) && !meetsRepair)
         || Stream.concat(row.hiddenColliders().stream(), target.rememberedColliders(row).stream())
             .anyMatch(ordered -> ordered.keyHash() == pending.image().keyHash());
   }

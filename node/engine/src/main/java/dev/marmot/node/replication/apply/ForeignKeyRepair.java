@@ -352,7 +352,7 @@ final class ForeignKeyRepair {
     boolean moved = !before.tombstone() && target.keeps(MergeRule.MOVES_ARE_UNDONE);
     if (moved
         && remedy != Remedy.REPORT
-        && (keeps || remedy != Remedy.REPLACE)
+        && (keeps || remedy != Remedy.REPLACE || hasNewKey(orphan))
         && undoMove(orphan, child, before)) {
       return;
     }
@@ -370,6 +370,11 @@ final class ForeignKeyRepair {
       loggedAt.put(child.keyHash(), entry.position());
       delete(child);
     }
+  }
+
+  /** Then nobody has deleted the parent, and its ON DELETE action is no reason to change a row. */
+  private boolean hasNewKey(Orphan orphan) {
+    return orphan.toPrimaryKey() && successor(orphan.parent().keyOnly()).isPresent();
   }
 
   /** The key that the parent has now, if the child is to follow it. */

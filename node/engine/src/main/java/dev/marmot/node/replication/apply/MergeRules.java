@@ -109,6 +109,9 @@ final class MergeRules {
       keepEarlier(row, one.before());
     }
     ReplicaRow result = one.row();
+    if (applying.own() && one.before() != null && result != null && one.sent().edit().claims()) {
+      unique.merged(one.before(), result);
+    }
     boolean stays = one.effect() == Patches.Effect.DROPPED && !applying.own();
     if (result != null && !stays && one.local() == null && result.image().tombstone()) {
       repair.removing(result, applying.own());

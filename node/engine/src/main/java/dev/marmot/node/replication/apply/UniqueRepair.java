@@ -37,6 +37,10 @@ final class UniqueRepair {
   private final ForeignKeyRepair references;
   private final Deque<Loss> undecided = new ArrayDeque<>();
   private final Set<Long> lost = new HashSet<>();
+
+  /** Key hashes of the rows that had their unique values before this change set. */
+  private final Set<Long> unmoved = new HashSet<>();
+
   private final List<Conflict> removed = new ArrayList<>();
 
   /**
@@ -66,6 +70,15 @@ final class UniqueRepair {
         && target.keeps(MergeRule.FIRST_CLAIM_WINS);
   }
 
+  /** A patch that sets the unique values which the ordered row has already is no new claim. */
+  void merged(RowImage before, ReplicaRow after) {
+    if (!before.tombstone()
+        && decides(after)
+        && restorations(after.image(), Stream.of(before)).isEmpty()) {
+      unmoved.add(before.keyHash());
+    }
+  }
+
   /** The row is not stored, because another one has its value. */
   void lost(RowImage row, RowImage winner) {
     add(new Loss(row, winner, restorations(row, earlier.replaced(row)), true));
@@ -79,7 +92,7 @@ final class UniqueRepair {
    */
   boolean lostOwn(Step step, Predicate<RowImage> waits) {
     RowImage sent = step.row().image();
-    if (winner(step.row(), waits).isEmpty()) {
+    if (unmoved.contains(sent.keyHash()) || winner(step.row(), waits).isEmpty()) {
       return false;
     }
     // Newer writes are undone with it, if they have kept the value.
@@ -134,7 +147,11 @@ final class UniqueRepair {
     while (!undecided.isEmpty()) {
       Loss loss = undecided.removeFirst();
       repairs.send(tx.row(loss.row()), loss.row().plain());
-      Optional<RowImage> row = loss.restorations().stream().filter(this::makeRoom).findFirst();
+      // If it cannot be undone, it is better to undo the winner than to remove an old row.
+      Optional<RowImage> row =
+          Stream.concat(loss.restorations().stream(), Stream.of(loss.row().plain()))
+              .filter(this::makeRoom)
+              .findFirst();
       if (row.isEmpty() || row.get().tombstone()) {
         remove(loss, row.isPresent());
       } else {
@@ -147,12 +164,18 @@ final class UniqueRepair {
 
   /** Later writes that have taken the former values are undone as well, if all of them can be. */
   private boolean makeRoom(RowImage restored) {
+    if (!restored.tombstone() && !tx.row(restored).parkedColliders().isEmpty()) {
+      return false;
+    }
     List<Loss> takers = new ArrayList<>();
     for (ReplicaRow other :
         restored.tombstone() ? List.<ReplicaRow>of() : tx.row(restored).colliders()) {
       RowImage row = other.image();
       boolean pending = other.pending().isPresent();
       if (!lost.contains(row.keyHash())) {
+        if (pending && target.isRepair(other)) {
+          return false; // it would get back the values that have lost
+        }
         Stream<RowImage> versions =
             !pending
                 ? earlier.replaced(row)
@@ -171,12 +194,14 @@ final class UniqueRepair {
   }
 
   private void restore(Loss loss, RowImage row) {
-    if (repairs.write(row)) {
-      var unused = log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
-      references.written(row);
-    } else {
+    if (!repairs.write(row)) {
       remove(loss, false);
+      return;
     }
+    if (!row.sameContent(loss.row())) {
+      var unused = log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
+    }
+    references.written(row);
   }
 
   /** The entry of a new row says so, since its children may go with it. */
