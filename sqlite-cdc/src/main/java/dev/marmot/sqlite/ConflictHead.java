@@ -7,4 +7,5 @@ package dev.marmot.sqlite;
  * @param winningOrigin no part of the identity: a row can lose to several, and a node may have met
  *     only one of them
  */
-public record ConflictHead(long id, long position, RowKey key, String reason, int losingOrigin, int winningOrigin) {}
+public record ConflictHead(
+    long id, long position, RowKey key, String reason, int losingOrigin, int winningOrigin) {}

@@ -108,7 +108,9 @@ public enum MergeRule {
   REPAIRS_YIELD,
   /** Its own file would show the repair in place of that write until the repair is ordered. */
   PENDING_REPAIRS_YIELD,
-  /** Two nodes that undo different rows of one collision would undo each other's repairs for ever. */
+  /**
+   * Two nodes that undo different rows of one collision would undo each other's repairs for ever.
+   */
   FIRST_REPAIR_WINS,
   /** Each node whose repair meets a delete would log the row as its application's write. */
   LOST_REPAIRS_ARE_NO_LOSS,

@@ -78,12 +78,16 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
             (table, rows) ->
                 keys().to(table).stream()
                     .filter(this::merges)
-                    .forEach(key -> in.open().run(WHAT, () -> addChildren(key, rows, replaced, found))));
+                    .forEach(
+                        key -> in.open().run(WHAT, () -> addChildren(key, rows, replaced, found))));
     return found;
   }
 
   private void addChildren(
-      DeclaredForeignKeys.Declared key, List<RowImage> parents, Predicate<RowImage> replaced, List<Orphan> found)
+      DeclaredForeignKeys.Declared key,
+      List<RowImage> parents,
+      Predicate<RowImage> replaced,
+      List<Orphan> found)
       throws SQLException {
     Map<List<SqliteValue>, RowImage> byValues = new LinkedHashMap<>();
     parents.forEach(

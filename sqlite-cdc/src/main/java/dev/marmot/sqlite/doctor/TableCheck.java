@@ -110,7 +110,8 @@ final class TableCheck {
       findings.warning(
           subject,
           "the application chooses its keys, and other rows reference them: where two nodes insert different rows under one key, the children of both belong to the later row",
-          "use keys that are unique across nodes, such as UUIDs, or insert on one node only" + KEYS);
+          "use keys that are unique across nodes, such as UUIDs, or insert on one node only"
+              + KEYS);
     } else {
       findings.note(
           subject,

@@ -156,7 +156,11 @@ public final class ConflictArchive {
         ConflictHead head = row.head();
         insert.bind(1, id++).bind(2, head.position()).bind(3, head.key().table());
         insert.bind(4, head.key().canonical()).bind(5, head.reason()).bind(6, head.losingOrigin());
-        insert.bind(7, head.winningOrigin()).bind(8, row.timeMillis()).bind(9, row.image()).update();
+        insert
+            .bind(7, head.winningOrigin())
+            .bind(8, row.timeMillis())
+            .bind(9, row.image())
+            .update();
       }
     }
     return id;

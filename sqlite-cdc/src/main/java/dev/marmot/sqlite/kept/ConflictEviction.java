@@ -85,9 +85,7 @@ public final class ConflictEviction {
           .whileTrue(
               row -> {
                 byte[] image = row.bytes(8);
-                rows.add(
-                    new ConflictRow(
-                        ConflictLog.head(row), row.number(7), image));
+                rows.add(new ConflictRow(ConflictLog.head(row), row.number(7), image));
                 bytes[0] += image.length;
                 return bytes[0] < BATCH_BYTES;
               });

@@ -54,7 +54,8 @@ public final class ConflictKeys {
     try (Query same = new Query(connection, SAME + " AND winning_origin>=?5")) {
       for (ConflictHead head : heads) {
         same.bind(1, head.position()).bind(2, head.key().canonical()).bind(3, head.reason());
-        if (same.bind(4, head.losingOrigin()).bind(5, leastWinner.applyAsInt(head)).number(0) == 0) {
+        if (same.bind(4, head.losingOrigin()).bind(5, leastWinner.applyAsInt(head)).number(0)
+            == 0) {
           lacking.add(head);
         }
       }

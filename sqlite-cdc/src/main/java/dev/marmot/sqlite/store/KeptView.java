@@ -193,7 +193,12 @@ public final class KeptView {
       RowKey key = new RowKey(one.losing().table(), ConflictKeys.of(one.losing()));
       heads.add(
           new ConflictHead(
-              heads.size(), one.position(), key, one.reason().name(), one.losingOrigin(), one.winningOrigin()));
+              heads.size(),
+              one.position(),
+              key,
+              one.reason().name(),
+              one.losingOrigin(),
+              one.winningOrigin()));
     }
     return lackingConflicts(heads).stream().map(head -> theirs.get((int) head.id())).toList();
   }

@@ -74,7 +74,7 @@ public final class ConflictCalls {
                     new RowKey(head.getTable(), head.getKey().toByteArray()),
                     head.getReason(),
                     head.getLosingOrigin(),
- head.getWinningOrigin()))
+                    head.getWinningOrigin()))
         .toList();
   }
 

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes from the other nodes what this node's conflict log lacks: what lost under a row of its own
- * that was not ordered yet, this node may never have seen. Two nodes know the same of one event, but
- * for the winner: of that they keep the higher. Confined to its own thread, start and close
+ * that was not ordered yet, this node may never have seen. Two nodes know the same of one event,
+ * but for the winner: of that they keep the higher. Confined to its own thread, start and close
  * excepted.
  */
 public final class ConflictExchange implements AutoCloseable {

@@ -194,7 +194,8 @@ final class ForeignKeyRepair {
             .forEach(this::repair);
         continue;
       }
-      List<Orphan> orphans = checks.childrenOf(List.copyOf(removed), it -> reused.contains(it.keyHash()));
+      List<Orphan> orphans =
+          checks.childrenOf(List.copyOf(removed), it -> reused.contains(it.keyHash()));
       removed.clear();
       for (Orphan orphan : orphans) {
         if (contested.contains(orphan.parent().keyHash())
@@ -362,6 +363,7 @@ final class ForeignKeyRepair {
     }
     boolean cleared =
         (moved || remedy != Remedy.DELETE)
+            && (orphan.replacement().contains(SqliteValue.Null.NULL) || !hasNewKey(orphan))
             && !orphan.replacement().isEmpty()
             && repoint(child, orphan.places(), orphan.replacement());
     if (moved && !(cleared && remedy == Remedy.REPLACE)) {
@@ -394,10 +396,11 @@ final class ForeignKeyRepair {
     return Optional.empty();
   }
 
-  /** A remembered change counts only while neither key has had another row since. */
+  /** A remembered change counts only if it is concurrent, and neither key has another row now. */
   private Optional<RowImage> successor(RowImage gone) {
     Optional<List<SqliteValue>> pending = target.newKey(tx.row(gone));
-    Optional<RecentMoves.Move> move = window.moves().keyChange(gone);
+    Optional<RecentMoves.Move> move =
+        window.moves().keyChange(gone).filter(it -> it.position() > cause.base());
     if (pending.isPresent() || move.isEmpty()) {
       return pending.map(key -> tx.under(gone, key));
     }

@@ -175,7 +175,8 @@ final class MergeRules {
   }
 
   private static boolean creates(ReplicaRow row, @Nullable RowImage ordered) {
-    return row.image().edit().kind() == Edit.Kind.UPSERT && (ordered == null || ordered.tombstone());
+    return row.image().edit().kind() == Edit.Kind.UPSERT
+        && (ordered == null || ordered.tombstone());
   }
 
   private static boolean differ(RowImage stored, RowImage sent, List<Integer> columns) {

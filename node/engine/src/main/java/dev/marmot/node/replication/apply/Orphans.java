@@ -3,8 +3,8 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -91,8 +91,8 @@ final class Orphans {
   }
 
   /**
-   * The same for any other insert. Both rows may stand for one thing, so the children of the earlier
-   * one stay.
+   * The same for any other insert. Both rows may stand for one thing, so the children of the
+   * earlier one stay.
    */
   void logPassing(ReplicaRow row, boolean own) {
     RowImage image = row.image();

@@ -228,12 +228,7 @@ final class UniqueRepair {
     int winner = references.orderedBy(loss.winner());
     Conflict entry =
         new Conflict(
-            image,
-            loser,
-            winner == loser ? 0 : winner,
-            applying.position(),
-            reason,
-            survivor);
+            image, loser, winner == loser ? 0 : winner, applying.position(), reason, survivor);
     if (loss.ordered()) {
       tx.conflict(entry);
     } else {

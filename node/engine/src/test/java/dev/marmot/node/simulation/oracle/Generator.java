@@ -221,20 +221,20 @@ final class Generator {
     hotRow = OptionalInt.of(topic / 6);
     switch (workload) {
       case PATCHES -> contendForRow(workload.tables().get(topic % 2), topic);
-      case CHECKS ->
-          add(
-              Action.UPDATE,
-              "UPDATE stock SET %s WHERE token='%s'",
-              any(
-                  topic % 2 == 0
-                      ? List.of("n=n-1", "n=n-1", "n=n+1")
-                      : List.of("low=6", "high=3", "low=0, high=9")),
-              pick("stock"));
+      case CHECKS -> contendForCheck(workload.tables().get(topic % 2));
       case FOREIGN_KEYS -> contendForParent(topic % 3);
       case UNIQUE -> contendForValue(topic);
       default -> throw new IllegalArgumentException(workload + " has no contending transactions");
     }
     return commit();
+  }
+
+  private void contendForCheck(String table) {
+    List<String> changes =
+        table.equals("stock")
+            ? List.of("n=n-1", "n=n-1", "n=n+1")
+            : List.of("low=6", "high=3", "low=0, high=9");
+    add(Action.UPDATE, "UPDATE %s SET %s WHERE token='%s'", table, any(changes), pick(table));
   }
 
   private void contendForRow(String table, int topic) {

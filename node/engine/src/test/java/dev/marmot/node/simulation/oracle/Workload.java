@@ -16,8 +16,10 @@ public enum Workload {
       "setting(name TEXT PRIMARY KEY, token TEXT, shared, c1, c2, c3) WITHOUT ROWID"),
   COUNTERS("account(id INTEGER PRIMARY KEY, token TEXT, n INT NOT NULL DEFAULT 0, c1, c2, c3)"),
   CHECKS(
-      "stock(id INTEGER PRIMARY KEY, token TEXT, n INT NOT NULL DEFAULT 1 CHECK(n >= 0),"
-          + " low INT DEFAULT 0, high INT DEFAULT 9, c1, c2, c3, CHECK(low <= high))"),
+      "stock(id INTEGER PRIMARY KEY, token TEXT, n INT NOT NULL DEFAULT 1 CHECK(n >= 0), c1, c2, c3)",
+      // Without a counter, so that only the column group keeps its CHECK.
+      "span(id INTEGER PRIMARY KEY, token TEXT, low INT DEFAULT 0, high INT DEFAULT 9, c1, c2, c3,"
+          + " CHECK(low <= high))"),
   BULK_INSERTS("item(id INTEGER PRIMARY KEY, token TEXT, c1, c2, c3)"),
   KEYLESS("event(token TEXT, c1, c2, c3)"),
   FOREIGN_KEYS(

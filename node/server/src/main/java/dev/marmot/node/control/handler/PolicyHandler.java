@@ -60,7 +60,8 @@ record PolicyHandler(NodeParts node) {
       throw ClusterFaults.invalid("add: must name a rule, such as `counter posts.views`");
     }
     boolean upserts = added.stream().anyMatch(rule -> rule.kind() == PolicyRule.Kind.UPSERT);
-    if (node.peers().clusterFormat() < (upserts ? WireFeature.UPSERTS : WireFeature.MERGING).format()) {
+    if (node.peers().clusterFormat()
+        < (upserts ? WireFeature.UPSERTS : WireFeature.MERGING).format()) {
       throw new ControlException(
           Kind.UNAVAILABLE,
           "cannot change the policy: not all members are known to support %s; upgrade and start them, then try again"

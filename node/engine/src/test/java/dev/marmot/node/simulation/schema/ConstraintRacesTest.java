@@ -1,0 +1,138 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.sqlite.Conflict;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three nodes contend for a few UNIQUE values or parents, so that repairs meet other repairs and
+ * later writes. A failure prints its race in the words of {@code merge-rules.txt}. {@code -Dfrom}
+ * and {@code -Dcount} choose the seeds.
+ */
+@Tag("slow")
+final class ConstraintRacesTest {
+  private static final String SCHEMA =
+      """
+      CREATE TABLE post(id INTEGER PRIMARY KEY, title TEXT, slug TEXT UNIQUE);
+      CREATE TABLE comment(id INTEGER PRIMARY KEY, post INT REFERENCES post ON DELETE CASCADE, body TEXT);
+      """;
+  private static final String RESET =
+      """
+      DELETE FROM comment; DELETE FROM post;
+      INSERT INTO post VALUES(1, '-', 'one'), (2, '-', 'two'), (3, '-', 'three');
+      INSERT INTO comment VALUES(1, 1, 'old'), (2, 1, 'old');
+      """;
+  private static final List<String> SLUGS = List.of("one", "two", "three", "best");
+  private static final long FROM = Long.getLong("from", 1);
+  private static final int COUNT = Integer.getInteger("count", 200);
+
+  @TempDir Path directory;
+
+  /** The corner: a write that cannot be undone has taken the former value. */
+  @Test
+  void uniqueValues_settle_andRemoveAnOldRowOnlyInTheManualsCorner() throws SQLException {
+    List<List<String>> corners = new ArrayList<>();
+    try (MergingCluster cluster = open()) {
+      for (long seed = FROM; seed < FROM + COUNT; seed++) {
+        long start = cluster.node(1).store().state().position();
+        List<String> race = race(cluster, seed, ConstraintRacesTest::claim);
+        if (Shop.read(cluster.file(1), "SELECT id FROM post").size() < 3) {
+          corners.add(race);
+          assertThat(cluster.entries())
+              .as(String.join("\n", race))
+              .anyMatch(it -> it.position() > start && it.reason() == Conflict.Reason.DISPLACED);
+        }
+      }
+    }
+    assertThat(corners).hasSizeLessThanOrEqualTo(COUNT / 1_000);
+  }
+
+  @Test
+  void references_settle_withEveryOldChildAndNoOrphan() throws SQLException {
+    try (MergingCluster cluster = open()) {
+      for (long seed = FROM; seed < FROM + COUNT; seed++) {
+        String race = String.join("\n", race(cluster, seed, ConstraintRacesTest::reference));
+        assertThat(Shop.read(cluster.file(1), "SELECT id FROM comment WHERE id<3"))
+            .as(race)
+            .hasSize(2);
+        assertThat(Shop.read(cluster.file(1), "PRAGMA foreign_key_check")).as(race).isEmpty();
+      }
+    }
+  }
+
+  private MergingCluster open() throws SQLException {
+    return new MergingCluster(
+        directory,
+        SCHEMA,
+        new Random(1),
+        node -> node.withWholeTransactions().withMerging("merge *", Set.of(), () -> true));
+  }
+
+  private static String claim(Random random) {
+    String change =
+        random.nextInt(4) == 0
+            ? "title='" + random.nextInt(1_000) + "'"
+            : "slug='" + SLUGS.get(random.nextInt(SLUGS.size())) + "'";
+    return "UPDATE OR IGNORE post SET %s WHERE id=%d".formatted(change, 1 + random.nextInt(3));
+  }
+
+  /** No statement deletes an old comment. */
+  private static String reference(Random random) {
+    String statement =
+        switch (random.nextInt(10)) {
+          case 0, 1, 2 ->
+              "DELETE FROM post WHERE id=$post AND id NOT IN (SELECT post FROM comment WHERE id<3 AND post)";
+          case 3, 4 -> "INSERT OR IGNORE INTO post VALUES($post, '$new', NULL)";
+          case 5, 6, 7 ->
+              "UPDATE comment SET post=$post WHERE id=$old AND $post IN (SELECT id FROM post)";
+          case 8 -> "UPDATE comment SET body='$new' WHERE id=$old";
+          default -> "INSERT OR IGNORE INTO comment SELECT $new, id, '-' FROM post WHERE id=$post";
+        };
+    return statement
+        .replace("$post", String.valueOf(1 + random.nextInt(3)))
+        .replace("$old", String.valueOf(1 + random.nextInt(2)))
+        .replace("$new", String.valueOf(10 + random.nextInt(1_000)));
+  }
+
+  /** Returns its steps when all files are equal. */
+  private static List<String> race(
+      MergingCluster cluster, long seed, Function<Random, String> statements) throws SQLException {
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    List<String> steps = new ArrayList<>(List.of("# seed " + seed));
+    Shop.execute(cluster.file(1), RESET);
+    cluster.rest();
+    try {
+      for (int left = 8 + random.nextInt(14); left > 0; left--) {
+        int node = 1 + random.nextInt(3);
+        int choice = random.nextInt(10);
+        if (choice < 4) {
+          String sql = statements.apply(random);
+          steps.add(node + " runs " + sql);
+          Shop.execute(cluster.file(node), sql);
+        } else if (choice < 7) {
+          steps.add(node + " sends");
+          cluster.order(node);
+        } else {
+          steps.add(node + " applies");
+          cluster.node(node).catchUp();
+        }
+      }
+      cluster.rest();
+      var unused = cluster.converged(List.of("post", "comment"));
+    } catch (AssertionError e) {
+      throw new AssertionError(String.join("\n", steps), e);
+    }
+    return steps;
+  }
+}
