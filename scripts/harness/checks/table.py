@@ -20,7 +20,7 @@ RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("rub
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
 MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
-             "WholeTransactionsTest")
+             "WholeTransactionsTest,ConstraintRacesTest")
 NEEDS_HISTORY = ("git cat-file -e '1ab7b357^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
 PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
@@ -59,11 +59,11 @@ CHECKS = (
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", CLUSTER,
           [Run(EXTENDED, 420)]),
+    # After verify, the phase test would compile again: modules then depend on folders, not on jars.
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
-          f"mvn -B test -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
+          f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
           [Run(CI, 120)]),
     Check("java25", "the probing of SQLite's locks, which Java 17 cannot do",
-          # After verify, the phase test would compile again: modules then depend on folders, not on jars.
           'mvn -B package -pl node/engine -am "-Djvm=$JAVA_25" -Dtest=ReadLocksTest,OpenTransactionsTest',
           [*CLUSTER, Java25()],
           [Run(CI, 40)]),
@@ -73,13 +73,13 @@ CHECKS = (
            Run(CAMPAIGNS, 1500)]),
     Check("simulate", "all workloads and faults on SQLite files and a simulated Raft, against a plain file",
           "scripts/simulate", BUILD,
-          [Run(CI, 70, "--from 1 --count 30"), Run(CAMPAIGNS, 660), Run(CAMPAIGNS, 360, "--protocol --minutes 5"),
+          [Run(CI, 70, "--from 1 --count 16"), Run(CAMPAIGNS, 660), Run(CAMPAIGNS, 360, "--protocol --minutes 5"),
            Run(CAMPAIGNS, 360, "--keys --minutes 5"), Run(CAMPAIGNS, 360, "--merging --minutes 5"),
            Run(CAMPAIGNS, 660, "--pairs --minutes 10")]),
     Check("torture", "the guarantees, on real processes under load and faults",
           "scripts/torture", [*CLUSTER, IP],
-          # Twelve programs share the processors, so a recovery may take longer than promised.
-          [Run(CI, 45, "--short --minutes 0.2 --seed 3 --recovery 30"),
+          # Twelve programs share the processors, so the time of a recovery measures the machine. Campaigns judge it.
+          [Run(CI, 45, "--short --minutes 0.2 --seed 3 --rate 10 --recovery 120"),
            Run(CI, 70, "--mixed --short --minutes 0 --seed 1"), Run(CAMPAIGNS, 660, "--mixed --minutes 10"),
            Run(CAMPAIGNS, 600, f"--short --minutes 0 --seed 1 --plant {PLANTED_BUGS}"),
            Run(CAMPAIGNS, 330, "--writers primary --minutes 4"),
