@@ -22,6 +22,8 @@ public interface ForeignKeyChecks {
   }
 
   /**
+   * The same, also where another row has the key.
+   *
    * @param replaced whether the row under a parent's key is another one, and so does not count
    */
   List<Orphan> childrenOf(List<RowImage> parents, Predicate<RowImage> replaced);
@@ -40,9 +42,7 @@ public interface ForeignKeyChecks {
     return missingParentsOf(child, parent -> false);
   }
 
-  /**
-   * @param replaced as in {@link #childrenOf(List, Predicate)}
-   */
+  /** The same, and those to keys whose rows are {@code replaced}. */
   List<Orphan> missingParentsOf(RowImage child, Predicate<RowImage> replaced);
 
   /** The newest conflict log entry after a position that says that the row was displaced. */

@@ -22,7 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 
 /** Node processes of the probed release. */
 final class ProbeCluster implements AutoCloseable {
@@ -113,20 +112,20 @@ final class ProbeCluster implements AutoCloseable {
    */
   HttpResponse<InputStream> probe(String verb, String target, List<String> header)
       throws Exception {
-    AtomicReference<HttpResponse<InputStream>> answer = new AtomicReference<>();
-    await(
-        target + " to be available again",
-        () -> {
-          answer.set(send(verb, target, header, HttpResponse.BodyHandlers.ofInputStream()));
-          if (answer.get().statusCode() != 503 || !awaited.contains(target)) {
-            return true;
-          }
-          try (InputStream body = answer.get().body()) {
-            System.out.println("  503 " + new String(body.readAllBytes(), StandardCharsets.UTF_8));
-          }
-          return false;
-        });
-    return answer.get();
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (true) {
+      HttpResponse<InputStream> answer =
+          send(verb, target, header, HttpResponse.BodyHandlers.ofInputStream());
+      if (answer.statusCode() != 503
+          || !awaited.contains(target)
+          || System.nanoTime() - deadline > 0) {
+        return answer;
+      }
+      try (InputStream body = answer.body()) {
+        System.out.println("  503 " + new String(body.readAllBytes(), StandardCharsets.UTF_8));
+      }
+      TimeUnit.MILLISECONDS.sleep(200);
+    }
   }
 
   /** Waits until the answer to a GET has status 200 and contains a text. */

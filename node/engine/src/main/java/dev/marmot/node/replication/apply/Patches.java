@@ -133,7 +133,7 @@ final class Patches {
 
   private @Nullable WriterEntry replacer(RowImage sent) {
     WriterEntry replacer =
-        sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT
+        (sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT)
             ? null
             : window.unseenReplacer(
                 sent.keyHash(), changes.base(), changes.origin(), changes.file());
