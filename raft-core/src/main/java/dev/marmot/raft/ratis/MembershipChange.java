@@ -159,7 +159,8 @@ final class MembershipChange {
       configure(log, request.setLog(log.number()).build(), what, REMOVE_LIMIT, () -> true);
       logger.atInfo().addKeyValue("log", log).addKeyValue("node", node).log("member removed");
     }
-    tell(node, address);
+    address.ifPresent(this::tell);
+    peers.forget(node);
   }
 
   void checkRemoval(NodeId node, boolean force) {
@@ -210,16 +211,15 @@ final class MembershipChange {
   }
 
   /** If the removed node is up, it need not find out by itself. */
-  private void tell(NodeId node, Optional<Member> address) {
+  private void tell(Member member) {
     RemovedNotice notice = RemovedNotice.newBuilder().setBy(self.value()).build();
-    // It may be forgotten already.
-    address.ifPresent(peers::know);
-    try {
-      MemberCalls.REMOVED.call(peers.to(node), notice, ALIVE).join();
+    // The usual connection is closed as soon as the removal is seen.
+    try (PeerLink link = peers.direct(member)) {
+      PeerMethod.Callee removed = member.id().equals(self) ? peers.to(self) : link::call;
+      MemberCalls.REMOVED.call(removed, notice, ALIVE).join();
     } catch (CompletionException e) {
-      logger.atInfo().addKeyValue("node", node).log("removed node does not answer");
+      logger.atInfo().addKeyValue("node", member.id()).log("removed node does not answer");
     }
-    peers.forget(node);
   }
 
   private void checkQuorum(Set<NodeId> after, boolean force, String what, String remedy) {
