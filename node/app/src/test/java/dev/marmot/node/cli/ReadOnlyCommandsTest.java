@@ -11,6 +11,9 @@ import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.reference.SourceTree;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.ShardsReply;
+import dev.marmot.proto.v1.ShardsRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -206,12 +209,20 @@ class ReadOnlyCommandsTest {
             PaneServer.open("n1", new PaneConfig(ports.pane(1), AuthKey.NONE), node.control())) {
       node.control().awaitReady(PATIENCE);
       other.control().awaitReady(PATIENCE);
+      await().atMost(PATIENCE).until(() -> leadersAreSpread(node));
       String pane = " --pane 127.0.0.1:" + server.port();
       assertRunningNodeStays(first, pane);
       assertReplacedFileStays(first, node, pane);
     }
     assertFilesStay(second);
     assertThat(marmot(RECOVER, second)).as("%s", output).isZero();
+  }
+
+  /** A new cluster does that by itself, and the election writes to the raft directory. */
+  private static boolean leadersAreSpread(RunningNode node) {
+    ShardsReply logs =
+        node.control().answer(ControlGrpc.getShardsMethod(), ShardsRequest.getDefaultInstance());
+    return logs.getOrder().getLeader() + logs.getShards(0).getLeader() == 1 + 2;
   }
 
   private static RunningNode start(int id, Path database, LocalPorts ports) {
