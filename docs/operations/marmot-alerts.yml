@@ -42,6 +42,12 @@ groups:
         annotations:
           summary: "{{ $value }} writes lost against others within an hour"
           description: "`marmot conflicts` shows them. Two applications write the same rows."
+      - alert: MarmotRenumbered
+        expr: increase(marmot_conflicts_logged_total{reason="RENUMBERED"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Rows got other keys than the application was told"
+          description: "`marmot conflicts --reason RENUMBERED` shows them. A statement has overrun its key block."
       - alert: MarmotRolledBack
         expr: marmot_rolled_back_rows_total > 0
         labels: {severity: warning}

@@ -67,6 +67,16 @@ public interface ApplyTransaction extends AutoCloseable {
     return List.of();
   }
 
+  /** The stored rows, not pending, that hold one of the old keys by a declared foreign key. */
+  default List<ReplicaRow> referencing(List<RowMove> moves) {
+    throw new UnsupportedOperationException("cannot evict a row: this store has no key blocks");
+  }
+
+  /** All that is {@linkplain ReplicaRow#hide shadowed} by pending rows. */
+  default List<RowImage> shadowed() {
+    throw new UnsupportedOperationException("cannot evict a row: this store has no key blocks");
+  }
+
   /** A pending row under its present key and its new one, without values. */
   record NewKey(RowImage from, RowImage to) {}
 
@@ -118,6 +128,11 @@ public interface ApplyTransaction extends AutoCloseable {
   /** A term begins. */
   default void writerTerm(WriterTerm term) {
     throw new UnsupportedOperationException("cannot begin a term: this store keeps none");
+  }
+
+  /** Replaces the cluster's settings, unless the text is of an outdated version. */
+  default void changeSettings(String text) {
+    throw new UnsupportedOperationException("cannot change the settings: this store keeps none");
   }
 
   /** The state that a commit would leave now. */

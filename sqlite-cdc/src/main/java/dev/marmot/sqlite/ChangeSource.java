@@ -22,8 +22,12 @@ public interface ChangeSource {
   /** Rows of full-text and R-Tree tables are captured only while all nodes can apply them. */
   default void sendDocumentsIf(BooleanSupplier allowed) {}
 
-  /** Rows say what was done to them only while all nodes can merge them. */
-  default void sendEditsIf(BooleanSupplier allowed) {}
+  /**
+   * Rows say what was done to them only while all nodes can merge them.
+   *
+   * @param adding whether all nodes know {@link Edit.Kind#WHOLE_ADDING}, too
+   */
+  default void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {}
 
   /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows

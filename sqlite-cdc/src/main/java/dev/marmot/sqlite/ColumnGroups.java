@@ -70,6 +70,41 @@ public record ColumnGroups(
             .toList());
   }
 
+  /**
+   * An update that sets every column, except that counters with integers add their differences.
+   *
+   * @param before differs from the row only in its counters
+   */
+  public Edit wholeAdding(List<SqliteValue> before) {
+    return new Edit(
+        Edit.Kind.WHOLE_ADDING,
+        IntStream.range(0, before.size())
+            .mapToObj(it -> new Edit.Former(it, before.get(it), counters.contains(it)))
+            .toList());
+  }
+
+  /**
+   * Takes a difference from each counter of a row.
+   *
+   * @return false if a result is no integer
+   */
+  public boolean subtract(List<SqliteValue> values, long[] differences) {
+    for (int i = 0; i < counters.size(); i++) {
+      if (differences[i] != 0) {
+        Optional<SqliteValue> before =
+            RowPatches.shifted(
+                values.get(counters.get(i)),
+                new SqliteValue.Int(differences[i]),
+                new SqliteValue.Int(0));
+        if (before.isEmpty()) {
+          return false;
+        }
+        values.set(counters.get(i), before.get());
+      }
+    }
+    return true;
+  }
+
   /** The groups that have one of these columns; a counter is a group of its own here. */
   public List<List<Integer>> around(Collection<Integer> columns) {
     return Stream.concat(groups.stream(), counters.stream().map(List::of))

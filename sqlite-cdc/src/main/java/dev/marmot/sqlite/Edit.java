@@ -31,7 +31,12 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
     /** An update that sets them. */
     PATCH_SETTING_UNIQUE,
     /** An insert whose counters add to those of a row that another node has inserted. */
-    UPSERT;
+    UPSERT,
+    /**
+     * An update without a before-image, whose counters add their differences. The former value of
+     * every other column is not known, and is given as its new value.
+     */
+    WHOLE_ADDING;
 
     @SuppressWarnings("EnumOrdinal")
     public int number() {
@@ -112,6 +117,16 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
 
   /** Whether the image's unique values are the resulting row's, whatever was under the key. */
   public boolean claims() {
-    return !isPatch() || kind == Kind.PATCH_SETTING_UNIQUE || kind == Kind.UPSERT;
+    return kind != Kind.PATCH && kind != Kind.PATCH_KEEPING_UNIQUE;
+  }
+
+  /** Whether it is a patch that tells the row which its writer had before. */
+  public boolean hasBeforeImage() {
+    return isPatch() && kind != Kind.WHOLE_ADDING;
+  }
+
+  /** Whether it is an update of which it is not known which columns it has changed. */
+  public boolean isWhole() {
+    return kind == Kind.WHOLE || kind == Kind.WHOLE_ADDING;
   }
 }

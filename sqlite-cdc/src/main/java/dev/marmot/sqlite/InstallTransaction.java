@@ -19,6 +19,11 @@ public interface InstallTransaction extends AutoCloseable {
   /** The rows of a node's file that moved in the snapshot behind a position. */
   List<RowMove> movesSince(int origin, long file, long position);
 
+  /** The evictions after a position, of the rows that this file may show under their old keys. */
+  default List<RowMove> evictionsSince(int self, long position) {
+    return List.of();
+  }
+
   /**
    * Rows of this node have moved: what is pending of them, and of rows that reference them, is so
    * under the new keys.

@@ -126,6 +126,10 @@ public enum MergeRule {
   REBASE_CHECKS,
   /** Of two nodes that create one tag, the first would lose its links. */
   FOLLOW_SURVIVOR,
+  /** A row that was changed while Marmot was stopped would overwrite other nodes' increments. */
+  LOGGED_INCREMENTS_ADD,
+  /** The same where that node cannot tell the ordered row, and has to send its own again. */
+  ORDERED_COUNTERS_ARE_KNOWN,
   /** Orphans would stay where a snapshot brings the concurrent write. */
   INSTALL_REPAIRS
 }

@@ -37,8 +37,18 @@ public interface MergeTarget {
    */
   boolean mayCheckDifferently(ReplicaRow row);
 
-  /** This node's change sets up to this change log row are applied now. */
-  void ownApplied(long maxSeq);
+  /**
+   * This node's change sets up to a change log row are applied now.
+   *
+   * @param newest change log row that the last of them had seen
+   */
+  void ownApplied(long maxSeq, long newest);
+
+  /**
+   * The stored row of a key without a before-image, less the increments that are not applied yet.
+   * Its other columns have their local values.
+   */
+  Optional<RowImage> withoutIncrements(ReplicaRow row);
 
   /** The ordered row or tombstone under a pending key; empty if it is not known. */
   Optional<RowImage> ordered(ReplicaRow row);

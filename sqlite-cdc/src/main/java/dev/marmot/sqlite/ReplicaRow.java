@@ -132,7 +132,16 @@ public interface ReplicaRow {
    */
   void moveTo(RowImage there, long covered);
 
-  /** The same for a row of {@link ApplyTransaction#followKeys}. */
+  /**
+   * Whether SQLite has chosen the key for a row here that is not ordered yet.
+   *
+   * @param covered own change log rows up to this one are applied in this transaction
+   */
+  default boolean isNewAfter(long covered) {
+    return false;
+  }
+
+  /** Like {@link #moveTo}, for a row of {@link ApplyTransaction#followKeys}. */
   default void rekey(RowImage there) {
     throw new UnsupportedOperationException(
         "cannot change a key: this store has no references in keys");

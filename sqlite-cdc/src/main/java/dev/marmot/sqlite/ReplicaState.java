@@ -68,6 +68,15 @@ public record ReplicaState(
         .orElse(0);
   }
 
+  /** Newest row that the log had when that change set was captured. */
+  public long newestSeenOwnSeq() {
+    return last.values().stream()
+        .filter(newest -> newest.file() == file)
+        .mapToLong(newest -> newest.newest().seq())
+        .max()
+        .orElse(0);
+  }
+
   public long minEpochOf(int origin) {
     return minEpoch.getOrDefault(origin, 0L);
   }

@@ -11,4 +11,10 @@ package dev.marmot.sqlite;
  * @param to key under which everybody has it
  * @param position order log index at which it moved
  */
-public record RowMove(int origin, long file, String table, long from, long to, long position) {}
+public record RowMove(int origin, long file, String table, long from, long to, long position) {
+  /**
+   * In place of the origin, for an ordered row that has made way for the owner of its key. The id
+   * of that node is then in place of the file.
+   */
+  public static final int EVICTED = Integer.MIN_VALUE;
+}

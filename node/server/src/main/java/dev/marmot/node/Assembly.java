@@ -19,6 +19,7 @@ import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
+import dev.marmot.node.peer.SettingsWatch;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
@@ -118,8 +119,10 @@ final class Assembly {
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);
     Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
         .forEach(handlers::putAll);
-    handlers.putAll(ConflictCalls.handlers(store));
-    handlers.putAll(rows.handlers());
+    SettingsWatch settings =
+        parts.add(new SettingsWatch(self, config::shared, store::settings, format));
+    Stream.of(ConflictCalls.handlers(store), rows.handlers(), settings.handlers())
+        .forEach(handlers::putAll);
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     handlers.putAll(dealer.handlers());
     Availability availability = new Availability(config, parts, replicator);
@@ -150,7 +153,8 @@ final class Assembly {
             peers,
             availability.start(store, raft, format, meters));
     Opened opened =
-        new Opened(directory, prepared, first, rows, readings, schemas, feed, availability);
+        new Opened(
+            directory, prepared, first, rows, readings, schemas, settings, feed, availability);
     return serve(node, opened, late, meters);
   }
 
@@ -169,6 +173,7 @@ final class Assembly {
       FirstRows rows,
       VerifyReadings readings,
       SchemaWatch schemas,
+      SettingsWatch settings,
       Feed feed,
       Availability availability) {}
 
@@ -244,6 +249,7 @@ final class Assembly {
           node.replicator().start(raft, () -> leadsOrderLog(raft));
           opened.rows().allowWritesLater(failed);
           later.forEach(Runnable::run);
+          opened.settings().start(raft, node.replicator()::propose);
           opened.feed().start();
         });
   }
@@ -310,6 +316,7 @@ final class Assembly {
     return () ->
         Stream.of(
                 schemas.warnings(),
+                opened.settings().warnings(),
                 verify.warnings(),
                 opened.feed().warnings(),
                 opened.availability().warnings(),

@@ -8,6 +8,8 @@ import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.keys.Block;
 import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.BlockTable.Counter;
+import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
@@ -19,29 +21,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps each table in a key block of this node when rows of other nodes arrive, or the application
- * writes {@code sqlite_sequence}. The application's inserts need none of this. Confined to the
- * applier thread.
+ * Keeps each table in a key block of this node when rows of other nodes arrive, the layout changes,
+ * or the application writes {@code sqlite_sequence}. The application's inserts need none of this.
+ * Confined to the applier thread.
  */
-public final class BlockMaintenance {
+final class BlockMaintenance implements KeyAllocator {
   private final Connection connection;
   private final SchemaTracker<TableWriter> tracker;
   private final KeyBlocks blocks;
   private final LoggedAgain again;
-  private final Supplier<ReplicaState> state;
+  private final SettingsState settings;
 
   /** Largest key of each table that this transaction has seen used. */
   private final Map<String, Long> used = new HashMap<>();
 
-  /** Tables of which it has seen rows of other nodes. */
-  private final Set<String> shared = new HashSet<>();
+  /** The same of the rows that other nodes have inserted. */
+  private final Map<String, Long> foreign = new HashMap<>();
 
   /** Counters that were found in their blocks. */
-  private final Map<String, Long> checked = new HashMap<>();
+  private final Map<String, Counter> checked = new HashMap<>();
 
   /** Tables whose counters were not. */
   private final Set<String> strayed = new HashSet<>();
@@ -49,7 +50,7 @@ public final class BlockMaintenance {
   private @Nullable TableSet<TableWriter> tables;
   private List<TableSchema> numbered = List.of();
   private @Nullable BlockTable table;
-  private Optional<BlockRule> installed;
+  private KeyBlocks.Wanted installed;
   private boolean damaged;
   private boolean switches;
 
@@ -58,27 +59,33 @@ public final class BlockMaintenance {
       SchemaTracker<TableWriter> tracker,
       KeyBlocks blocks,
       LoggedAgain again,
-      Supplier<ReplicaState> state)
+      SettingsState settings)
       throws SQLException {
     this.connection = connection;
     this.tracker = tracker;
     this.blocks = blocks;
     this.again = again;
-    this.state = state;
+    this.settings = settings;
     var unused = blocks.areForAll(connection);
-    this.installed = blocks.rule(state.get());
+    this.installed = blocks.wanted();
   }
 
-  /** Call at the beginning of each transaction. */
-  void begin() throws SQLException {
+  KeyBlocks tables() {
+    return blocks;
+  }
+
+  @Override
+  public void begin() throws SQLException {
     used.clear();
-    shared.clear();
+    foreign.clear();
     switches = false;
     if (tables != tracker.tables()) {
+      Set<String> covered = blocks.tables(connection, tracker.tables().schema());
       tables = tracker.tables();
       numbered =
           tables.schema().tables().values().stream()
-              .filter(it -> it.numbering() == TableSchema.Numbering.BLOCKS && blocks.cover(it))
+              .filter(it -> it.numbering() == TableSchema.Numbering.BLOCKS)
+              .filter(it -> covered.contains(it.name()))
               .toList();
       checked.clear();
       if (table != null) {
@@ -92,67 +99,67 @@ public final class BlockMaintenance {
    * The first row from the blocks of another node switches a cluster that had blocks for declared
    * AUTOINCREMENT only.
    */
-  void ordered(RowImage image, boolean own) {
+  @Override
+  public void ordered(RowImage image, boolean own) {
     boolean inserted = image.ownership() != RowImage.KeyOwnership.NONE;
     switches |= inserted;
-    if (table != null
-        && (inserted || !own)
-        && image.key().size() == 1
-        && image.key().get(0) instanceof SqliteValue.Int key) {
-      used(image.table(), key.value());
-      if (!own) {
-        shared.add(image.table());
+    if (image.key().size() != 1 || !(image.key().get(0) instanceof SqliteValue.Int key)) {
+      return;
+    }
+    damaged |= key.value() == Long.MAX_VALUE; // a table has no blocks while a row has that key
+    if (table != null && (inserted || !own) && key.value() <= BlockRule.LAST) {
+      used.merge(image.table(), key.value(), Math::max);
+      if (!own && (inserted || image.resent())) {
+        foreign.merge(image.table(), key.value(), Math::max);
       }
     }
   }
 
-  void used(String name, long key) {
-    used.merge(name, key, Math::max);
-  }
-
-  /** The transaction installs a snapshot, which this connection reads. */
+  @Override
   public void install(Connection snapshot) throws SQLException {
     switches |= KeyPolicy.isForAll(snapshot);
-    numbered.forEach(it -> used(it.name(), 0));
-    shared.addAll(used.keySet());
+    numbered.forEach(it -> used.putIfAbsent(it.name(), 0L));
     if (BlockTable.exists(snapshot)) {
       try (BlockTable theirs = new BlockTable(snapshot)) {
-        Map<String, Long> counters = theirs.counters();
+        Map<String, Counter> counters = theirs.counters();
         for (Block block : theirs.all().values()) {
-          long counter = counters.getOrDefault(block.table(), 0L);
-          used(block.table(), counter < block.first() ? block.used() : counter);
+          long counter = counters.getOrDefault(block.table(), Counter.NONE).largest();
+          used.merge(block.table(), block.past(0, counter).used(), Math::max);
         }
       }
     }
+    used.forEach((name, key) -> foreign.merge(name, Math.max(1, key), Math::max));
   }
 
-  /** Whether the tables need other triggers or blocks. */
-  public boolean isStale() {
-    return damaged || !installed.equals(blocks.rule(state.get()));
+  boolean isStale() {
+    return damaged || !installed.equals(blocks.wanted());
   }
 
-  /** They have got them. */
-  public void renewed() {
+  void renewed() {
     damaged = false;
-    installed = blocks.rule(state.get());
-    checked.clear();
+    installed = blocks.wanted();
+    tables = null;
   }
 
-  /** Whether the application has moved a counter out of its block. Takes no lock. */
-  boolean isDue() throws SQLException {
-    if (table == null || tables != tracker.tables() || !tracker.current()) {
+  /** Whether the application has moved a counter. */
+  @Override
+  public boolean isDue() throws SQLException {
+    if (!tracker.current() || isStale()) {
       return false;
     }
-    Map<String, Long> counters = table.counters();
+    if (tables == null) {
+      begin();
+    }
+    if (table == null || tables != tracker.tables()) {
+      return false;
+    }
+    Map<String, Counter> counters = table.counters();
     for (TableSchema one : numbered) {
-      Long counter = counters.getOrDefault(one.name(), 0L);
+      Counter counter = counters.getOrDefault(one.name(), Counter.NONE);
       if (!counter.equals(checked.put(one.name(), counter))) {
         Optional<Block> block = table.of(one.id());
-        damaged |= block.isEmpty() || counter == Long.MAX_VALUE;
-        // The two reads are no transaction, so the application may have gone on to the next block
-        // between them.
-        if (block.filter(it -> !it.follows(counter) && counter < BlockRule.LAST).isPresent()
-            && counter.equals(table.counters().getOrDefault(one.name(), 0L))) {
+        damaged |= block.isEmpty() || counter.isExhausted();
+        if (block.isPresent() && hasStrayed(table, block.get(), counter)) {
           strayed.add(one.name());
         }
       }
@@ -160,18 +167,28 @@ public final class BlockMaintenance {
     return !strayed.isEmpty();
   }
 
-  /** Call before each commit. */
-  void reserve() throws SQLException {
+  private static boolean hasStrayed(BlockTable all, Block block, Counter counter)
+      throws SQLException {
+    return counter.isExhausted()
+        || counter.first() < Math.max(counter.largest(), block.first() - 1)
+        || block.isStartValue(all.largestKey(block.table()), counter.largest());
+  }
+
+  @Override
+  public void commit(ReplicaState before, ReplicaState after) throws SQLException {
     if (switches && !blocks.areForAll(connection)) {
       KeyPolicy.setForAll(connection);
       var unused = blocks.areForAll(connection);
     }
     BlockTable all = table;
-    if (all != null && !(used.isEmpty() && strayed.isEmpty())) {
-      Map<String, Long> counters = all.counters();
+    // Rows that follow a change of the layout must not lead this node on under the former one.
+    Optional<KeyLayout> layout = blocks.layout(settings.next(), after);
+    boolean changed = !layout.equals(installed.layout());
+    if (all != null && layout.isPresent() && (changed || !used.isEmpty() || !strayed.isEmpty())) {
+      Map<String, Counter> counters = all.counters();
       for (TableSchema one : numbered) {
-        if (used.containsKey(one.name()) || strayed.contains(one.name())) {
-          reserve(all, one, counters.getOrDefault(one.name(), 0L));
+        if (changed || used.containsKey(one.name()) || strayed.contains(one.name())) {
+          reserve(all, one, counters.getOrDefault(one.name(), Counter.NONE), layout.get());
         }
       }
     }
@@ -179,24 +196,26 @@ public final class BlockMaintenance {
     strayed.clear();
   }
 
-  private void reserve(BlockTable all, TableSchema one, long counter) throws SQLException {
+  private void reserve(BlockTable all, TableSchema one, Counter counter, KeyLayout layout)
+      throws SQLException {
     Block block = all.of(one.id()).orElse(null);
     if (block == null) {
       damaged = true;
       return;
     }
     long largest = Math.max(all.largestKey(one.name()), used.getOrDefault(one.name(), 0L));
-    Block next = block.past(counter == block.first() - 1 ? largest : Math.max(largest, counter));
-    if (counter < block.first() - 1) { // the application starts the table anew
-      next = Block.above(one.id(), one.name(), block.rule(), 0, Math.max(largest, counter));
-    } else if (next.hasSeeds() && shared.contains(one.name())) {
-      next = Block.above(one.id(), one.name(), block.rule(), Block.SEEDS, next.used());
+    if (block.isStartValue(largest, counter.largest())) {
+      // Every node goes on above a key that was deleted.
+      again.resend(one, List.of(new SqliteValue.Int(counter.largest())));
+      largest = counter.largest();
     }
-    if (counter > largest
-        && counter
-            >= block.last()) { // a start value: every node goes on above a key that was deleted
-      again.resend(one, List.of(new SqliteValue.Int(counter)));
+    Block next = block.past(largest, counter.largest());
+    if (counter.largest() < block.first() - 1 && counter.first() <= BlockRule.LAST) {
+      // The application starts the table anew.
+      next = layout.above(one.id(), one.name(), 0, Math.max(largest, counter.largest()));
+    } else if (foreign.getOrDefault(one.name(), Long.MIN_VALUE) >= next.first()) {
+      next = next.left();
     }
-    all.enter(next, counter);
+    all.enter(layout.continuing(next), counter);
   }
 }

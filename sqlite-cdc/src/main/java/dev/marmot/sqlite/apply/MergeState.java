@@ -16,7 +16,6 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +48,7 @@ public final class MergeState {
   private MergePolicy committed;
 
   /** Thread-safe. */
-  private final Map<String, Conflict> lastNotUndone = new ConcurrentSkipListMap<>();
+  private final Map<String, Conflict> lastWarnings = new ConcurrentSkipListMap<>();
 
   // Of the present transaction.
   private MergePolicy policy;
@@ -57,7 +56,7 @@ public final class MergeState {
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
   private final Set<Long> invalid = new HashSet<>();
-  private final List<Conflict> notUndone = new ArrayList<>();
+  private final Map<String, Conflict> warnings = new HashMap<>();
   private boolean invalidates;
 
   MergeState(
@@ -90,7 +89,7 @@ public final class MergeState {
     lost.clear();
     rebased.clear();
     invalid.clear();
-    notUndone.clear();
+    warnings.clear();
     invalidates = false;
     if (newest.isEmpty()) {
       rows.addUnknownRows();
@@ -199,13 +198,15 @@ public final class MergeState {
     return rebased;
   }
 
-  List<Conflict> notUndone() {
-    return notUndone;
+  /** A write could not be undone, or a row was renumbered. */
+  void warn(Conflict entry) {
+    boolean renumbered = entry.reason() == Conflict.Reason.RENUMBERED;
+    warnings.put(renumbered + entry.losing().table(), entry);
   }
 
-  /** Of each table, the last write since the start that could not be undone. Thread-safe. */
-  public List<Conflict> lastNotUndone() {
-    return List.copyOf(lastNotUndone.values());
+  /** Of each table, the last entry of either kind since the start. Thread-safe. */
+  public List<Conflict> lastWarnings() {
+    return List.copyOf(lastWarnings.values());
   }
 
   public Set<Long> leftOut() {
@@ -226,7 +227,7 @@ public final class MergeState {
             memory.meta(MergePolicy.KEY, policy.text());
           }
           committed = policy;
-          notUndone.forEach(entry -> lastNotUndone.put(entry.losing().table(), entry));
+          lastWarnings.putAll(warnings);
           if (images != null) {
             images.committed(
                 new BeforeImages.Commit(state, policy, rows, lost, rebased, invalid, invalidates));

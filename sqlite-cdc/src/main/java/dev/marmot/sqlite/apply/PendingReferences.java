@@ -217,6 +217,6 @@ public final class PendingReferences {
       ChangeLog.move(side.connection(), id, from, to, covered);
     }
     rekey(side, table, List.of(new SqliteValue.Int(from)), List.of(new SqliteValue.Int(to)));
-    side.keys().blocks().used(table.schema().name(), to);
+    side.keys().ordered(keyOnly(table, List.of(new SqliteValue.Int(to))), false);
   }
 }

@@ -5,20 +5,15 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
-import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * What this node changes in one row on its own account, and therefore has to send
@@ -44,49 +39,10 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
   }
 
   List<ReplicaRow> dependents() throws SQLException {
-    List<ReplicaRow> found = new ArrayList<>();
-    for (TableSchema child :
-        in.side().again().sends()
-            ? in.side().tables().schema().tables().values()
-            : List.<TableSchema>of()) {
-      for (TableSchema.Reference reference : child.references()) {
-        if (reference.table().equals(table().name())) {
-          addDependents(
-              Objects.requireNonNull(in.side().tables().named(child.name())),
-              reference.column(),
-              found);
-        }
-      }
-    }
-    return found;
-  }
-
-  private void addDependents(TableWriter child, String column, List<ReplicaRow> found)
-      throws SQLException {
-    List<String> names = RowReader.keyNames(child.schema());
-    String sql =
-        "SELECT %s FROM main.%s WHERE %s=?1"
-            .formatted(
-                names.stream().map(Sql::quote).collect(Collectors.joining(",")),
-                Sql.quote(child.schema().name()),
-                Sql.quote(column));
-    try (Query query = new Query(in.side().connection(), sql)) {
-      query
-          .bind(1, row.image().rowid().orElseThrow())
-          .forEach(
-              one -> {
-                StoredRow stored = child.find(one.values(0, names.size()));
-                if (stored != null && stored.whole()) {
-                  found.add(
-                      TableRow.of(
-                          in,
-                          child,
-                          child.image(
-                              stored,
-                              child.keys().keyHash(child.rowKey(stored.key()).canonical()))));
-                }
-              });
-    }
+    return in.side().again().sends()
+        ? new ReferencingRows(in)
+            .of(Map.of(Sql.fold(table().name()), List.of(row.image().rowid().orElseThrow())))
+        : List.of();
   }
 
   void displaced() {

@@ -44,6 +44,7 @@ final class SqliteMerging implements MergeTarget {
   private final Map<String, Remembered> remembered = new HashMap<>();
 
   private long covered;
+  private long coveredNewest;
 
   private record Remembered(Map<RowKey, RowImage> rows, HiddenValues values) {}
 
@@ -145,9 +146,18 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public void ownApplied(long maxSeq) {
+  public void ownApplied(long maxSeq, long newest) {
     covered = Math.max(covered, maxSeq);
+    coveredNewest = Math.max(coveredNewest, newest);
     remembered.clear();
+  }
+
+  @Override
+  public Optional<RowImage> withoutIncrements(ReplicaRow row) {
+    return row.stored()
+        .filter(it -> it.values().size() == it.shape().columns().size() && !hasLostLocalWrites(row))
+        .filter(it -> !in.side().again().isPending(key(row)))
+        .flatMap(it -> recall(row, rows -> rows.withoutIncrements(it, covered, coveredNewest)));
   }
 
   private RowKey key(ReplicaRow row) {
@@ -336,7 +346,7 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public void notUndone(Conflict conflict) {
-    state.notUndone().add(conflict);
+    state.warn(conflict);
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -97,9 +98,6 @@ public final class SqliteTransaction implements ApplyTransaction {
       return new RowWithoutTable(rows, written); // another table may have its name now
     }
     RowImage image = fit.apply(written);
-    if (image.tombstone() && next.writers.hasOneWriter()) {
-      side.keys().deleted(image);
-    }
     TableWriter table;
     try {
       table = side.tables().named(image.table());
@@ -170,8 +168,31 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public List<ReplicaRow> referencing(List<RowMove> moves) {
+    Map<String, List<Long>> keys = new HashMap<>();
+    moves.forEach(
+        it -> keys.computeIfAbsent(Sql.fold(it.table()), name -> new ArrayList<>()).add(it.from()));
+    return open
+        .get("read the rows that reference a row", () -> new ReferencingRows(rows).of(keys))
+        .stream()
+        .filter(row -> row.pending().isEmpty())
+        .toList();
+  }
+
+  @Override
+  public List<RowImage> shadowed() {
+    return open.get("read shadowed rows", side.kept().hidden()::all);
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality")
   public void keyUsed(RowImage image, boolean own) {
-    side.keys().blocks().ordered(image, own);
+    ImageFit fit = side.images().of(image);
+    if (!fit.isGone()) {
+      side.keys()
+          .ordered(
+              fit == ImageFit.UNCHANGED ? image : fit.apply(image.edited(Edit.NONE, false)), own);
+    }
   }
 
   @Override
@@ -261,11 +282,15 @@ public final class SqliteTransaction implements ApplyTransaction {
   public void conflict(Conflict conflict) {
     RowKey key = key(conflict.losing());
     open.run("log a conflict", () -> side.kept().conflicts().add(key, conflict));
+    if (conflict.reason() == Conflict.Reason.RENUMBERED) {
+      side.merging().warn(conflict);
+    }
   }
 
   @Override
   public void learn(Conflict conflict) {
-    conflict(conflict);
+    RowKey key = key(conflict.losing());
+    open.run("log a conflict", () -> side.kept().conflicts().add(key, conflict));
     open.run("log a conflict", () -> side.kept().conflicts().raiseWinner(conflict));
   }
 
@@ -295,6 +320,11 @@ public final class SqliteTransaction implements ApplyTransaction {
   public void writerTerm(WriterTerm term) {
     next.writers = term;
     open.run("save the term", () -> StoredTerm.save(side.connection(), term));
+  }
+
+  @Override
+  public void changeSettings(String text) {
+    open.run("save the settings", () -> side.settings().change(text));
   }
 
   @Override
@@ -353,7 +383,7 @@ public final class SqliteTransaction implements ApplyTransaction {
         () -> {
           side.books().add(writers);
           side.books().save(next.term, next.position, next.windowStart);
-          side.keys().reserve(next.minEpoch.keySet(), next.before.writers(), next.writers);
+          side.keys().commit(next.before, next.toState());
           if (neighbours > MANY_ROWS + others) {
             WriteSettings.trimCache(side.connection());
           }

@@ -307,6 +307,17 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
+  public boolean isNewAfter(long covered) {
+    return pending().isPresent()
+        && open.get(
+            "read the change log",
+            () ->
+                in.side()
+                    .contested(covered)
+                    .isChosen(table.schema().name(), image().rowid().orElseThrow()));
+  }
+
+  @Override
   public void rekey(RowImage there) {
     open.run(
         "give a row of table " + table.schema().name() + " another key",

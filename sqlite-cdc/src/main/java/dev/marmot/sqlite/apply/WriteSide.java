@@ -56,6 +56,7 @@ public final class WriteSide implements AutoCloseable {
   private final StoreOptions options;
   private final ReservedKeys keys;
   private final MergeState merging;
+  private final SettingsState settings;
   private long applied;
   private long seqFloor;
   private long newest;
@@ -63,6 +64,7 @@ public final class WriteSide implements AutoCloseable {
 
   private @Nullable RowWatcher watcher;
   private @Nullable ContestedKeys contested;
+  private @Nullable ContestedKeys contestedLater;
   private @Nullable MigrationState migration;
 
   private WriteSide(
@@ -106,13 +108,15 @@ public final class WriteSide implements AutoCloseable {
             "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2"
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
     this.setBack = new SetBackCheck(connection, memory);
+    this.settings = new SettingsState(connection, memory);
     this.keys =
         new ReservedKeys(
             connection,
             tracker,
-            options,
+            options.keysOf(),
             memory.state(),
-            new BlockMaintenance(connection, tracker, hooks.blocks(), again, memory::state));
+            again,
+            new BlockMaintenance(connection, tracker, hooks.blocks(), again, settings));
   }
 
   public static WriteSide open(
@@ -172,6 +176,16 @@ public final class WriteSide implements AutoCloseable {
     return tracker.known();
   }
 
+  /** Whether {@link #tables} are those of the file, and no migration is under way. */
+  public boolean isCurrent() throws SQLException {
+    return tracker.current() && tracker.isKnown();
+  }
+
+  /** False for a copy. */
+  public boolean sends() {
+    return again.sends();
+  }
+
   /** Whether rows may be written: not while the application is changing the schema. */
   public boolean knowsSchema() {
     return tracker.isKnown() || !options.keeps(SchemaRule.APPLIER_WAITS);
@@ -201,8 +215,20 @@ public final class WriteSide implements AutoCloseable {
     return contested;
   }
 
+  /** The same without the own change log rows that this transaction has applied so far. */
+  public ContestedKeys contested(long covered) {
+    if (contestedLater == null || contestedLater.applied() != Math.max(applied, covered)) {
+      contestedLater = new ContestedKeys(this, Math.max(applied, covered), newest);
+    }
+    return contestedLater;
+  }
+
   public ReservedKeys keys() {
     return keys;
+  }
+
+  public SettingsState settings() {
+    return settings;
   }
 
   public MergeState merging() {
@@ -280,8 +306,10 @@ public final class WriteSide implements AutoCloseable {
       pending.readTail(tracker.changeLog(), tracker.tables(), applied);
     }
     contested = null;
+    contestedLater = null;
     kept.begin();
-    keys.observe();
+    settings.begin();
+    keys.begin();
   }
 
   /** The next {@link #begin} continues the open transaction, which has changed the schema. */
@@ -368,6 +396,7 @@ public final class WriteSide implements AutoCloseable {
     confirm.run();
     merging.commit(state, kept.keepsAway(), commit::update);
     migration = null;
+    settings.committed();
     settled.committed();
     seqFloor = Math.max(seqFloor, pending.committed());
   }

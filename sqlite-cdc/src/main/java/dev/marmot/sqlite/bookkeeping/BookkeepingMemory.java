@@ -9,6 +9,7 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.document.HashTable;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -44,6 +45,7 @@ public final class BookkeepingMemory {
   private volatile LogRow captured = LogRow.NONE;
   private volatile @Nullable SchemaRefill schemaRefill;
   private volatile ReplicaState state;
+  private volatile Optional<ClusterSettings> settings = Optional.empty();
   private volatile @Nullable Instant dropped;
 
   private BookkeepingMemory(ReplicaState state, InstantSource clock) {
@@ -55,7 +57,7 @@ public final class BookkeepingMemory {
       throws SQLException {
     BookkeepingMemory memory = new BookkeepingMemory(Bookkeeping.load(connection), clock);
     try (Query query = new Query(connection, "SELECT key,value FROM main.__marmot_meta")) {
-      query.forEach(row -> memory.meta.put(row.text(0), row.text(1)));
+      query.forEach(row -> memory.meta(row.text(0), row.text(1)));
     }
     return memory;
   }
@@ -70,6 +72,14 @@ public final class BookkeepingMemory {
 
   public void meta(String key, String value) {
     meta.put(key, value);
+    if (key.equals(ClusterSettings.KEY)) {
+      settings = Optional.of(ClusterSettings.parse(value));
+    }
+  }
+
+  /** Empty in a cluster of format 3 or earlier. */
+  public Optional<ClusterSettings> settings() {
+    return settings;
   }
 
   public Optional<String> meta(String key) {

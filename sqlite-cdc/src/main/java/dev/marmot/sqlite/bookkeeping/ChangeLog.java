@@ -7,6 +7,7 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.IncrementSql;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -282,6 +283,16 @@ public final class ChangeLog implements AutoCloseable {
     return cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2
         ? Effect.DELETED
         : Effect.WRITTEN;
+  }
+
+  /** Of a row that names no table, its {@link IncrementSql#signature} if it has increments. */
+  public long signature(Query.Row row) throws SQLException {
+    return row.number(2);
+  }
+
+  /** Those increments, separated by commas. */
+  public String increments(Query.Row row) throws SQLException {
+    return row.isNull(3) ? "" : row.text(3);
   }
 
   /** Gives one row of the log the effect {@link Effect#LOST}. */

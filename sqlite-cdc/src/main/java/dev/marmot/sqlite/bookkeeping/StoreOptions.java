@@ -5,12 +5,17 @@ import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * How a store works on its file. Immutable.
@@ -38,11 +43,11 @@ public record StoreOptions(
     Optional<Path> staging,
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
-    boolean keepBoth,
+    BooleanSupplier keepBoth,
     Optional<SchemaPace> schema,
     Set<MergeRule> leftOut) {
   /** Most rows of the conflict log unless set otherwise. */
-  public static final int DEFAULT_CONFLICT_ROWS = 100_000;
+  public static final int DEFAULT_CONFLICT_ROWS = SharedOptions.DEFAULT.conflictRows();
 
   /**
    * Largest row unless set otherwise; every node receives what any node sends, so it is the same
@@ -71,73 +76,29 @@ public record StoreOptions(
         Optional.empty(),
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
-        false,
+        () -> false,
         Optional.empty(),
         Set.of());
   }
 
   /** The same, but snapshots are made in this directory. */
   public StoreOptions withStaging(Path directory) {
-    return new StoreOptions(
-        name,
-        excluded,
-        conflictRows,
-        poll,
-        clock,
-        Optional.of(directory),
-        maxRowBytes,
-        keysOf,
-        keepBoth,
-        schema,
-        leftOut);
+    return with(next -> next.staging = Optional.of(directory));
   }
 
   /** The same with other excluded tables. */
   public StoreOptions withExcluded(TablePatterns patterns) {
-    return new StoreOptions(
-        name,
-        patterns,
-        conflictRows,
-        poll,
-        clock,
-        staging,
-        maxRowBytes,
-        keysOf,
-        keepBoth,
-        schema,
-        leftOut);
+    return with(next -> next.excluded = patterns);
   }
 
   /** The same with another size from which on rows are not sent. */
   public StoreOptions withMaxRowBytes(long bytes) {
-    return new StoreOptions(
-        name,
-        excluded,
-        conflictRows,
-        poll,
-        clock,
-        staging,
-        bytes,
-        keysOf,
-        keepBoth,
-        schema,
-        leftOut);
+    return with(next -> next.maxRowBytes = bytes);
   }
 
   /** The same, and keys that SQLite chooses by sequence are this node's alone. */
   public StoreOptions withKeysOf(KeyOwner owner) {
-    return new StoreOptions(
-        name,
-        excluded,
-        conflictRows,
-        poll,
-        clock,
-        staging,
-        maxRowBytes,
-        Optional.of(owner),
-        keepBoth,
-        schema,
-        leftOut);
+    return with(next -> next.keysOf = Optional.of(owner));
   }
 
   /** What the hooks do about rows that changed while nobody logged them. */
@@ -147,40 +108,17 @@ public record StoreOptions(
 
   /** The same, and schema changes replicate. */
   public StoreOptions withSchema(SchemaPace pace) {
-    return new StoreOptions(
-        name,
-        excluded,
-        conflictRows,
-        poll,
-        clock,
-        staging,
-        maxRowBytes,
-        keysOf,
-        keepBoth,
-        Optional.of(pace),
-        leftOut);
+    return with(next -> next.schema = Optional.of(pace));
   }
 
   /** The same, and both of two rows that were inserted under one key stay, or not. */
   public StoreOptions withKeepBoth(boolean both) {
-    return new StoreOptions(
-        name,
-        excluded,
-        conflictRows,
-        poll,
-        clock,
-        staging,
-        maxRowBytes,
-        keysOf,
-        both,
-        schema,
-        leftOut);
+    return with(next -> next.keepBoth = () -> both);
   }
 
   /** The same with another size of the conflict log. */
   public StoreOptions withConflictRows(IntSupplier most) {
-    return new StoreOptions(
-        name, excluded, most, poll, clock, staging, maxRowBytes, keysOf, keepBoth, schema, leftOut);
+    return with(next -> next.conflictRows = most);
   }
 
   /** Reads schemas as the store has to see them. */
@@ -208,17 +146,47 @@ public record StoreOptions(
 
   /** For the simulation. */
   public StoreOptions without(Set<MergeRule> rules) {
+    return with(next -> next.leftOut = Set.copyOf(rules));
+  }
+
+  /** The same, but the cluster's settings replace the node's own values once there are any. */
+  public StoreOptions following(Supplier<Optional<ClusterSettings>> settings) {
+    Supplier<Optional<SharedOptions>> shared = () -> settings.get().map(ClusterSettings::options);
+    return with(
+        next -> {
+          next.conflictRows =
+              () -> shared.get().map(SharedOptions::conflictRows).orElseGet(conflictRows::getAsInt);
+          next.keepBoth =
+              () -> shared.get().map(SharedOptions::keepBoth).orElseGet(keepBoth::getAsBoolean);
+        });
+  }
+
+  private StoreOptions with(Consumer<Builder> change) {
+    Builder next = new Builder();
+    change.accept(next);
     return new StoreOptions(
         name,
-        excluded,
-        conflictRows,
+        next.excluded,
+        next.conflictRows,
         poll,
         clock,
-        staging,
-        maxRowBytes,
-        keysOf,
-        keepBoth,
-        schema,
-        Set.copyOf(rules));
+        next.staging,
+        next.maxRowBytes,
+        next.keysOf,
+        next.keepBoth,
+        next.schema,
+        next.leftOut);
+  }
+
+  /** Begins with these options. */
+  private final class Builder {
+    private TablePatterns excluded = excluded();
+    private IntSupplier conflictRows = conflictRows();
+    private Optional<Path> staging = staging();
+    private long maxRowBytes = maxRowBytes();
+    private Optional<KeyOwner> keysOf = keysOf();
+    private BooleanSupplier keepBoth = keepBoth();
+    private Optional<SchemaPace> schema = schema();
+    private Set<MergeRule> leftOut = leftOut();
   }
 }

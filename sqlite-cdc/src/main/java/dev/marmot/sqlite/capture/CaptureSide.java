@@ -48,6 +48,7 @@ public final class CaptureSide implements AutoCloseable {
   private final Query begin;
   private final Query end;
   private final SchemaTracker<CaptureTable> tracker;
+  private final KeyOwnerships ownerships;
   private final KeptAway keptAway;
   private final Query base;
   private final IndexCapture indexes;
@@ -84,12 +85,15 @@ public final class CaptureSide implements AutoCloseable {
     this.clock = options.clock();
     this.begin = new Query(connection, "BEGIN");
     this.end = new Query(connection, "ROLLBACK");
+    KeyOwnerships owners = new KeyOwnerships(connection);
+    this.ownerships = owners;
     this.tracker =
         SchemaTracker.open(
             connection,
             hooks,
             memory,
-            (on, table, encoding) -> new CaptureTable(on, table, encoding, options.maxRowBytes()),
+            (on, table, encoding) ->
+                new CaptureTable(on, table, encoding, options.maxRowBytes(), owners),
             true,
             options.schema().isPresent());
     this.schema = new OutgoingSchema(connection);
@@ -254,6 +258,7 @@ public final class CaptureSide implements AutoCloseable {
     }
     seqFloor = Math.max(seqFloor, tail.newest);
     memory.seen(tail.newest);
+    ownerships.begin();
     boolean kept = keptAway.any();
     List<RowImage> rows = new ArrayList<>(tail.changed.size());
     tooLarge.clear();

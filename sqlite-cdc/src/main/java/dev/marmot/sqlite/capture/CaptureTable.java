@@ -7,8 +7,6 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.document.DocumentHashes;
-import dev.marmot.sqlite.keys.BlockRule;
-import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -26,19 +24,21 @@ final class CaptureTable implements AutoCloseable {
   private final CanonicalKey keys;
   private final RowReader reader;
   private final int cost;
-  private final Optional<BlockRule> blocks;
+  private final KeyOwnerships ownerships;
   private final Optional<DocumentHashes> documents;
 
-  CaptureTable(Connection connection, TableSchema schema, String encoding, long maxRowBytes)
+  CaptureTable(
+      Connection connection,
+      TableSchema schema,
+      String encoding,
+      long maxRowBytes,
+      KeyOwnerships ownerships)
       throws SQLException {
     this.schema = schema;
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
     this.reader = new RowReader(connection, schema, maxRowBytes);
-    this.blocks =
-        schema.numbering() == TableSchema.Numbering.BLOCKS
-            ? BlockTable.ruleOf(connection, schema.id())
-            : Optional.empty();
+    this.ownerships = ownerships;
     this.cost = 1 + indexes(connection, schema.name());
     this.documents = DocumentHashes.of(connection, schema);
   }
@@ -94,7 +94,8 @@ final class CaptureTable implements AutoCloseable {
    * The row as it stands, or a tombstone. Where SQLite chose the key, also a row that was new and
    * is gone says nothing of another node's.
    */
-  RowImage image(Changed changed, @Nullable StoredRow row, long hash, boolean over) {
+  RowImage image(Changed changed, @Nullable StoredRow row, long hash, boolean over)
+      throws SQLException {
     boolean movable = choseKey(changed.begun);
     RowImage.KeyOwnership ownership = ownership(changed);
     return row == null
@@ -113,20 +114,15 @@ final class CaptureTable implements AutoCloseable {
             ownership);
   }
 
-  private RowImage.KeyOwnership ownership(Changed changed) {
-    if (blocks.isEmpty()
-        || !changed.begun.created()
-        || !(changed.key.get(0) instanceof SqliteValue.Int key)) {
-      return RowImage.KeyOwnership.NONE;
-    }
-    return blocks.get().owns(key.value())
-        ? RowImage.KeyOwnership.OWN
-        : RowImage.KeyOwnership.FOREIGN;
+  private RowImage.KeyOwnership ownership(Changed changed) throws SQLException {
+    return goesFirst(changed) && changed.key.get(0) instanceof SqliteValue.Int key
+        ? ownerships.of(id(), key.value(), changed.begun)
+        : RowImage.KeyOwnership.NONE;
   }
 
   /** Whether rows must not leave the node before a row of this table whose key they may hold. */
   boolean goesFirst(Changed changed) {
-    return changed.begun.created() && blocks.isPresent();
+    return changed.begun.created() && schema.numbering() == TableSchema.Numbering.BLOCKS;
   }
 
   @Override

@@ -147,7 +147,8 @@ final class FileCheck {
     List<String> old =
         texts(
             "SELECT name FROM main.sqlite_schema WHERE type IN ('table','trigger')"
-                + " AND name GLOB '__marmot__*' AND tbl_name NOT IN ('"
+                + " AND name GLOB '__marmot__*' AND tbl_name NOT IN"
+                + " (SELECT name FROM main.sqlite_schema WHERE type='view') AND tbl_name NOT IN ('"
                 + HashTable.NAME
                 + "','"
                 + Sql.KEY_BLOCKS

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.doctor.Report.Topic;
+import dev.marmot.sqlite.keys.KeyChecks;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -23,6 +24,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -53,12 +55,13 @@ final class TableCheck {
           "write it on one node, or give each row the key of an AUTOINCREMENT table as its rowid");
     }
     CounterCheck counters = CounterCheck.of(connection, findings);
+    Map<String, String> checked = KeyChecks.texts(connection);
     Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
     for (TableSchema table :
         schema.tables().values().stream()
             .sorted(Comparator.comparing(TableSchema::name))
             .toList()) {
-      key(table, autoincrement);
+      key(table, autoincrement, checked);
       DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
       unique(table, declared);
       versions(table, refusesVersions);
@@ -95,15 +98,23 @@ final class TableCheck {
     }
   }
 
-  private void key(TableSchema table, Set<String> autoincrement) throws SQLException {
+  private void key(TableSchema table, Set<String> autoincrement, Map<String, String> checked)
+      throws SQLException {
     String subject = "table " + table.name();
     if (table.keyKind() == KeyKind.ROWID) {
       findings.note(
           subject,
           "it declares no primary key: rows that nodes insert at the same time all stay, and some"
               + " of them get another rowid. Against VACUUM, which would renumber the rows, Marmot"
-              + " adds an empty index, which `sqlite-utils transform` asks you to drop first",
+              + " adds an empty index, which `sqlite-utils transform` asks you to drop first, and"
+              + " with which SQLite opens no blob of the table for writing",
           "do not store its rowids, or declare a key; see docs/concepts/keys.md");
+    } else if (table.keyKind() == KeyKind.ROWID_ALIAS
+        && KeyChecks.boundKey(connection, table, checked.getOrDefault(table.name(), ""))) {
+      findings.note(
+          subject,
+          "a CHECK bounds its key, so it has no key blocks: rows that nodes insert at the same time get the same key, and one goes to the conflict log",
+          "unless it has a single row, insert on one node only" + KEYS);
     } else if (table.keyKind() == KeyKind.ROWID_ALIAS && countsUp(table)) {
       countedKey(subject, autoincrement.contains(table.name()));
     } else if (isReferenced(table)) {
@@ -139,8 +150,9 @@ final class TableCheck {
     if (!OwnTable.STATE.exists(connection) || KeyPolicy.isForAll(connection)) {
       findings.note(
           subject,
-          "with several writers its keys come from separate blocks on each node; they have gaps",
-          "use 64-bit integers in the application" + KEYS);
+          "with several writers its keys come from separate blocks on each node: they have gaps, are not in the order of commits, and do not start at 1 again when the table is emptied. Rows can be renumbered if one statement inserts more than 1,000 (4 from the key 1,000,000,000 on), or after a rebuild or a rename that Marmot has not seen yet",
+          "read keys with RETURNING, sort by a timestamp and migrate while Marmot runs; with 64-bit keys, set --key-reserve 1000"
+              + KEYS);
     } else if (declared) {
       findings.note(
           Topic.AUTOINCREMENT,

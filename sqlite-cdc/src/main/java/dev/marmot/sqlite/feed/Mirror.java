@@ -17,6 +17,7 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
@@ -44,6 +45,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
   private final Spool spool;
   private final WalSync wal;
   private final IdentityHashMap<TableSchema, TableShape> shapes = new IdentityHashMap<>();
+  private final IdentityHashMap<TableSchema, Boolean> counted = new IdentityHashMap<>();
   private PieceCutter cutter;
 
   private Mirror(Path file, Connection connection, StoreOptions options) throws SQLException {
@@ -116,12 +118,26 @@ public final class Mirror implements FeedStore, AutoCloseable {
       }
     } else if (old != null) {
       cutter.add(new RowChange('d', old, old.keyOnly()));
+    } else if (table.keyKind() == TableSchema.KeyKind.ROWID_ALIAS && isCounted(table)) {
+      image.rowid().ifPresent(key -> cutter.used(table.name(), key));
     }
+  }
+
+  private boolean isCounted(TableSchema table) {
+    return counted.computeIfAbsent(
+        table,
+        it -> {
+          try {
+            return Autoincrement.isDeclared(connection, it.name());
+          } catch (SQLException e) {
+            throw SqliteReplicationException.cannot("read the schema of the mirror", e);
+          }
+        });
   }
 
   @Override
   public void end() {
-    if (cutter.hasRows() || spool.has(cutter.position())) {
+    if (cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position())) {
       cutter.end();
     }
   }
@@ -130,6 +146,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
   public PreparedMigration prepare(Migration migration, long millis) {
     OrderedSchema changes = migration.schema();
     shapes.clear();
+    counted.clear();
     begin(changes.position(), changes.origin(), millis);
     return copy.store().prepare(migration).reportingTo(applied -> note(changes, applied));
   }

@@ -10,6 +10,8 @@ import dev.marmot.sqlite.codec.Slicer;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Cuts what happens at one position into pieces of bounded size. Confined to one thread. */
@@ -18,6 +20,7 @@ final class PieceCutter {
   private final Consumer<FeedPiece> pieces;
   private final List<RowImage> images = new ArrayList<>();
   private final StringBuilder operations = new StringBuilder();
+  private final Map<String, Long> usedKeys = new TreeMap<>();
   private long bytes;
 
   PieceCutter(long position, int origin, long millis, Consumer<FeedPiece> pieces) {
@@ -64,12 +67,25 @@ final class PieceCutter {
     }
   }
 
+  /** A key was used, although no row has had it at any position. */
+  void used(String table, long key) {
+    usedKeys.merge(table, key, Math::max);
+  }
+
+  boolean hasUsedKeys() {
+    return !usedKeys.isEmpty();
+  }
+
   void end() {
     cut(true);
   }
 
   private void cut(boolean last) {
     FeedPiece.Builder piece = head.toBuilder().setLast(last).setOperations(operations.toString());
+    if (last) {
+      piece.putAllUsedKeys(usedKeys);
+      usedKeys.clear();
+    }
     if (hasRows()) {
       piece.setRows(ByteString.copyFrom(ChangeSetCodec.encode(images)));
     }

@@ -86,6 +86,7 @@ public final class Replay implements AutoCloseable {
   private void write(FeedPiece piece) {
     try (ApplyTransaction tx = copy.store().begin()) {
       for (RowChange change : RowChange.of(piece)) {
+        tx.keyUsed(change.after(), false);
         ReplicaRow row = tx.row(change.after());
         if (!change.after().tombstone()) {
           row.colliders().forEach(ReplicaRow::delete); // they give up a unique value, and follow
@@ -97,6 +98,7 @@ public final class Replay implements AutoCloseable {
               null);
         }
       }
+      piece.getUsedKeysMap().forEach(copy.side().keys()::deleted);
       tx.commit();
     }
   }

@@ -4,8 +4,9 @@ import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.keys.Block;
-import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.BlockTable.Counter;
+import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -22,27 +23,24 @@ import java.util.Set;
 final class BlockPlacement {
   private final Connection connection;
   private final BlockTable blocks;
-  private final BlockRule rule;
-  private final long margin;
+  private final KeyLayout layout;
 
   /** Before the cluster has begun, every node may be creating the same tables. */
   private final boolean begun;
 
   private final Map<Long, Block> former;
-  private final Map<String, Long> counters;
+  private final Map<String, Counter> counters;
   private final Set<Long> placed = new HashSet<>();
 
   /** Whether the file had the blocks of format 2, which other nodes may still use. */
   private final boolean switching;
 
-  BlockPlacement(
-      Connection connection, BlockTable blocks, BlockRule rule, long margin, boolean begun)
+  BlockPlacement(Connection connection, BlockTable blocks, KeyLayout layout, boolean begun)
       throws SQLException {
     this.begun = begun;
     this.connection = connection;
     this.blocks = blocks;
-    this.rule = rule;
-    this.margin = margin;
+    this.layout = layout;
     this.former = blocks.all();
     this.counters = blocks.counters();
     this.switching =
@@ -54,34 +52,27 @@ final class BlockPlacement {
    * @param cause {@link KeyBlocks.Cause#FIRST_START} also for a table that had its triggers
    */
   void place(TableSchema table, KeyBlocks.Cause cause) throws SQLException {
-    long counter = counters.getOrDefault(table.name(), -1L);
+    Counter counter = counters.getOrDefault(table.name(), Counter.NONE);
     long largest = Math.max(0, blocks.largestKey(table.name()));
     Optional<Block> known = Optional.ofNullable(former.get(table.id())).or(() -> rebuilt(table));
-    boolean unused = known.filter(block -> block.first() - 1 == counter).isPresent();
-    long used = unused ? largest : Math.max(counter, largest);
     boolean created = cause == KeyBlocks.Cause.APPLICATION;
     if (created && known.isPresent()) {
       logInserted(table, known.get());
     }
-    if (used > largest
-        && known.map(block -> used >= block.last() && used > block.used()).orElse(created)) {
-      logStartValue(table, used);
+    boolean isStartValue =
+        known
+            .map(block -> block.isStartValue(largest, counter.largest()))
+            .orElse(created && counter.largest() > largest);
+    if (isStartValue) {
+      logStartValue(table, counter.largest());
     }
+    long reached = Math.max(largest, counter.largest());
     blocks.enter(
         known
-            .map(
-                block ->
-                    KeyBlocks.under(
-                        rule,
-                        new Block(
-                            table.id(),
-                            table.name(),
-                            block.rule(),
-                            block.first(),
-                            block.last(),
-                            block.used()),
-                        used))
-            .orElseGet(() -> first(table, cause, used)),
+            .map(block -> block.of(table.id(), table.name()))
+            .map(block -> block.past(isStartValue ? reached : largest, counter.largest()))
+            .map(layout::continuing)
+            .orElseGet(() -> first(table, cause, reached)),
         counter);
     placed.add(table.id());
   }
@@ -96,18 +87,13 @@ final class BlockPlacement {
     return switch (cause) {
       case APPLICATION ->
           begun
-              ? Block.ofSeeds(table.id(), table.name(), rule, used)
-              : Block.above(table.id(), table.name(), rule, 0, used);
-      case REPLICATION -> Block.above(table.id(), table.name(), rule, Block.SEEDS, used);
+              ? Block.ofSeeds(table.id(), table.name(), layout, used)
+              : layout.above(table.id(), table.name(), 0, used);
+      case REPLICATION -> Block.aboveSeeds(table.id(), table.name(), layout, used);
       case FIRST_START ->
-          Block.above(
-              table.id(),
-              table.name(),
-              rule,
-              switching && counters.containsKey(table.name())
-                  ? Math.min(used, BlockRule.LAST) + margin
-                  : 0,
-              used);
+          switching && counters.containsKey(table.name())
+              ? layout.wellAbove(table.id(), table.name(), used)
+              : layout.above(table.id(), table.name(), 0, used);
     };
   }
 

@@ -11,7 +11,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The hooks that are in a file: folded table name, then hook name to its text. Immutable.
+ * The hooks that are in a file: folded table name, then hook name to its text without {@link
+ * IncrementSql}. Immutable.
  *
  * @param hooks tables without any hook are left out
  * @param late tables of which a trigger of the application is younger than a hook: SQLite fires the
@@ -37,7 +38,7 @@ record Census(Map<String, Map<String, String>> hooks, Set<String> late) {
         if (hook) {
           hooks
               .computeIfAbsent(table, t -> new HashMap<>())
-              .put(rows.getString(2), rows.getString(3));
+              .put(rows.getString(2), IncrementSql.without(rows.getString(3)));
         }
         if (hook && rows.getBoolean(5)) {
           oldestHook.merge(table, rows.getLong(4), Math::min);
@@ -71,13 +72,17 @@ record Census(Map<String, Map<String, String>> hooks, Set<String> late) {
     return hooks.keySet();
   }
 
-  /** White space aside, which RENAME changes when it rewrites our text. */
+  /**
+   * White space aside, which RENAME changes when it rewrites our text, and the collation that
+   * format 3 has named needlessly.
+   */
   static boolean same(Map<String, String> have, Map<String, String> wanted, String name) {
     String is = have.get(name);
     String should = wanted.get(name);
     return is != null
         && should != null
         && (is.equals(should)
+            || is.replace(" COLLATE BINARY=", "=").equals(should)
             || SPACE.matcher(is).replaceAll("").equals(SPACE.matcher(should).replaceAll("")));
   }
 }

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.hooks;
 
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex;
 import java.util.List;
-import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -22,13 +21,20 @@ final class DroppableColumns {
    */
   static List<String> around(
       List<String> queries, List<String> columns, String table, UniqueIndex index) {
+    return queries.stream()
+        .map(query -> index.where().isEmpty() ? query : enclose(query, columns, table))
+        .map(query -> enclose(query, columns, "new"))
+        .toList();
+  }
+
+  /** Encloses a scalar query that names the columns with {@code NEW} and {@code OLD}. */
+  static String aroundBothRows(String query, List<String> columns) {
+    return enclose(enclose(query, columns, "new"), columns, "old");
+  }
+
+  private static String enclose(String query, List<String> columns, String alias) {
     String nulls =
         columns.stream().map(column -> "NULL AS " + column).collect(Collectors.joining(","));
-    BinaryOperator<String> enclose =
-        (query, alias) -> "(SELECT %s FROM (SELECT %s) AS %s)".formatted(query, nulls, alias);
-    return queries.stream()
-        .map(query -> index.where().isEmpty() ? query : enclose.apply(query, table))
-        .map(query -> enclose.apply(query, "new"))
-        .toList();
+    return "(SELECT %s FROM (SELECT %s) AS %s)".formatted(query, nulls, alias);
   }
 }

@@ -1,14 +1,21 @@
 package dev.marmot.sqlite.hooks;
 
-import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The text of a table's hooks. Pure.
@@ -83,8 +90,11 @@ public final class HookSql {
     if (table.keyKind() == KeyKind.ROWID) {
       sql.keepIndex();
     }
-    ProbeSql.of(table)
-        .forEach(probe -> sql.trigger(probe.suffix(), probe.event(), ALWAYS, probe.body()));
+    List<ProbeSql.Probe> probes = ProbeSql.of(table);
+    if (table.numbering() == TableSchema.Numbering.BLOCKS) {
+      probes = sql.withBlockCall(probes);
+    }
+    probes.forEach(probe -> sql.trigger(probe.suffix(), probe.event(), ALWAYS, probe.body()));
     return sql.hooks;
   }
 
@@ -93,6 +103,26 @@ public final class HookSql {
     HookSql sql = new HookSql(table);
     return "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s FROM %s"
         .formatted(LOG, sql.columns, MARK, RESENT + table.id(), sql.key(""), sql.quotedTable());
+  }
+
+  /** The largest key that the change log says SQLite has chosen, by the number of its table. */
+  public static Map<Long, Long> largestChosen(Connection connection) throws SQLException {
+    Map<Long, Long> largest = new HashMap<>();
+    if (OwnTable.CHANGE_LOG.exists(connection)) {
+      try (Query query =
+          new Query(
+              connection,
+              "SELECT -tbl-%2$d,max(k0) FROM main.%1$s WHERE -tbl BETWEEN %2$d AND %3$d AND k0<=%4$d GROUP BY tbl"
+                  .formatted(LOG, NUMBERED, LARGEST, BlockRule.LAST))) {
+        query.forEach(row -> largest.put(row.number(0), row.number(1)));
+      }
+    }
+    return largest;
+  }
+
+  /** The condition under which an update has given its row another key. */
+  static String keyChanged(TableSchema table) {
+    return new HookSql(table).differs("OLD.", "NEW.");
   }
 
   /** Number of key columns that the change log needs for this table. */
@@ -107,7 +137,7 @@ public final class HookSql {
 
   private void keyHooks() {
     if (table.numbering() == TableSchema.Numbering.BLOCKS) {
-      blockHooks();
+      trigger("i", "AFTER INSERT", ALWAYS, List.of(blockCall(true)));
     } else {
       String inserted = table.movable() ? numberOfInserted() : String.valueOf(-table.id());
       trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
@@ -142,27 +172,19 @@ public final class HookSql {
         .formatted(NOTE, mark, rowid, given, chosen);
   }
 
-  /**
-   * Before an insert the key is -1 unless the application supplies it. The {@link BlockTable} does
-   * the rest.
-   */
-  private void blockHooks() {
-    String rowid = "NEW." + key.get(0).sql();
-    String peek = table.uniqueIndexes().isEmpty() ? "" : ",peek=0";
-    trigger(
-        "x",
-        "BEFORE INSERT",
-        ALWAYS,
-        List.of(
-            "UPDATE %s SET given=%s%s WHERE tbl=%d"
-                .formatted(BlockTable.NAME, rowid, peek, table.id())));
-    String number =
-        "-%2$d-%3$d*ifnull((SELECT (given=-1)+2*(given>used) FROM %1$s WHERE tbl=%2$d),0)"
-            .formatted(BlockTable.NAME, table.id(), NUMBERED);
-    String used =
-        "UPDATE %1$s SET used=%2$s WHERE tbl=%3$d AND due<=%2$s"
-            .formatted(BlockTable.NAME, rowid, table.id());
-    trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(number, "NEW."), used));
+  private String blockCall(boolean done) {
+    return BlockSql.call(table.id(), "NEW." + key.get(0).sql(), done);
+  }
+
+  /** One trigger before inserts serves for both, since every connection parses all triggers. */
+  private List<ProbeSql.Probe> withBlockCall(List<ProbeSql.Probe> probes) {
+    String event = "BEFORE INSERT";
+    List<String> body = new ArrayList<>(List.of(blockCall(false)));
+    probes.stream().filter(it -> it.event().equals(event)).forEach(it -> body.addAll(it.body()));
+    return Stream.concat(
+            Stream.of(new ProbeSql.Probe("x", event, body)),
+            probes.stream().filter(it -> !it.event().equals(event)))
+        .toList();
   }
 
   /** VACUUM renumbers the rows of a key-less table unless it has an index; an empty one will do. */
@@ -213,7 +235,7 @@ public final class HookSql {
     return Sql.quote(table.name());
   }
 
-  private static String name(long id, String suffix) {
+  static String name(long id, String suffix) {
     return Sql.OWN_PREFIX + id + "_" + suffix;
   }
 }

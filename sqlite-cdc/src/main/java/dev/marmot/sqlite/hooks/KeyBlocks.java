@@ -6,12 +6,16 @@ import dev.marmot.sqlite.keys.AddedAutoincrement;
 import dev.marmot.sqlite.keys.Block;
 import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.BlockTable.Counter;
+import dev.marmot.sqlite.keys.KeyChecks;
+import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -30,14 +34,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyBlocks {
   /** For a copy, which stays as it is. */
-  public static final KeyBlocks UNCHANGED = new KeyBlocks(Optional.empty(), null);
-
-  /** A node that has not heard of another rule yet takes its keys below this margin. */
-  private static final long MARGIN = 100_000;
+  public static final KeyBlocks UNCHANGED = new KeyBlocks(Optional.empty(), null, Optional::empty);
 
   private final Optional<KeyOwner> owner;
   private final @Nullable Supplier<ReplicaState> state;
+  private final Supplier<Optional<ClusterSettings>> settings;
   private volatile boolean forAll;
+
+  /** What decides about the triggers and blocks of all tables. */
+  public record Wanted(Optional<KeyLayout> layout, Optional<Boolean> keepBoth) {}
 
   /** Why tables lack their triggers. */
   public enum Cause {
@@ -52,7 +57,11 @@ public final class KeyBlocks {
   /**
    * @param owner empty removes all blocks
    */
-  public KeyBlocks(Optional<KeyOwner> owner, @Nullable Supplier<ReplicaState> state) {
+  public KeyBlocks(
+      Optional<KeyOwner> owner,
+      @Nullable Supplier<ReplicaState> state,
+      Supplier<Optional<ClusterSettings>> settings) {
+    this.settings = settings;
     this.owner = owner;
     this.state = state;
   }
@@ -68,55 +77,44 @@ public final class KeyBlocks {
     return forAll;
   }
 
-  /** Empty if no table is to have blocks in this state. */
-  public Optional<BlockRule> rule(ReplicaState now) {
-    return owner.filter(it -> forAll).flatMap(it -> BlockRule.of(it, now));
+  /** Empty if no table is to have blocks under these settings and in this state. */
+  public Optional<KeyLayout> layout(Optional<ClusterSettings> under, ReplicaState now) {
+    return owner.filter(it -> forAll).flatMap(it -> KeyLayout.of(it, under, now));
+  }
+
+  /** As of the last commit. */
+  public Wanted wanted() {
+    Optional<ClusterSettings> present = settings.get();
+    return new Wanted(
+        state == null ? Optional.empty() : layout(present, state.get()),
+        present.map(it -> it.options().keepBoth()));
+  }
+
+  private Optional<KeyLayout> layout(Connection connection) throws SQLException {
+    return areForAll(connection) ? wanted().layout() : Optional.empty();
   }
 
   /**
-   * Whether SQLite chooses the keys of a table, and the operator has not left it out. A key that
-   * references another row is copied from it.
+   * The tables that are to have blocks: SQLite chooses their keys, and the operator has not left
+   * them out. A key that references another row is copied from it. After the largest possible key,
+   * SQLite chooses at random in a plain table and fails with AUTOINCREMENT.
    */
-  public boolean cover(TableSchema table) {
-    return table.keyKind() == KeyKind.ROWID_ALIAS
-        && owner.filter(it -> !it.except().match(table.name())).isPresent()
-        && table.references().stream()
-            .noneMatch(it -> it.column().equals(table.key().get(0).name()));
-  }
-
-  /** A block under another rule, if that has changed. */
-  static Block under(BlockRule rule, Block block, long used) {
-    long largest = Math.max(used, block.used());
-    if (rule.equals(block.rule())) {
-      return block.past(largest);
-    }
-    // With the same period the row is a copy of another node's.
-    long floor =
-        rule.period() == block.rule().period()
-            ? block.last()
-            : Math.max(largest, block.last()) + MARGIN;
-    return Block.above(
-        block.number(), block.table(), rule, Math.min(floor, BlockRule.LAST), largest);
-  }
-
-  private Optional<BlockRule> rule(Connection connection) throws SQLException {
-    return state != null && areForAll(connection) ? rule(state.get()) : Optional.empty();
-  }
-
-  /**
-   * After the largest possible key, SQLite chooses at random in a plain table and fails with
-   * AUTOINCREMENT.
-   */
-  private Set<String> tables(Connection connection, DatabaseSchema schema) throws SQLException {
+  public Set<String> tables(Connection connection, DatabaseSchema schema) throws SQLException {
     Set<String> tables = new HashSet<>();
-    if (rule(connection).isPresent()) {
-      for (TableSchema table : schema.tables().values()) {
-        if (cover(table)
-            && Statements.number(
-                    connection, "SELECT max(rowid) FROM main." + Sql.quote(table.name()))
-                < Long.MAX_VALUE) {
-          tables.add(table.name());
-        }
+    Optional<KeyLayout> layout = layout(connection);
+    if (layout.isEmpty()) {
+      return tables;
+    }
+    Map<String, String> checked = KeyChecks.texts(connection);
+    for (TableSchema table : schema.tables().values()) {
+      if (table.keyKind() == KeyKind.ROWID_ALIAS
+          && !layout.get().except().match(table.name())
+          && table.references().stream()
+              .noneMatch(it -> it.column().equals(table.key().get(0).name()))
+          && !KeyChecks.boundKey(connection, table, checked.getOrDefault(table.name(), ""))
+          && Statements.number(connection, "SELECT max(rowid) FROM main." + Sql.quote(table.name()))
+              < Long.MAX_VALUE) {
+        tables.add(table.name());
       }
     }
     return tables;
@@ -131,17 +129,17 @@ public final class KeyBlocks {
     if (!AddedAutoincrement.due(connection, tables).isEmpty()) {
       return false;
     }
-    if (tables.isEmpty() || !BlockTable.isComplete(connection)) {
+    if (tables.isEmpty() || !BlockSql.isComplete(connection)) {
       return tables.isEmpty() && !BlockTable.exists(connection);
     }
-    BlockRule rule = rule(connection).orElseThrow();
+    Optional<KeyLayout> layout = layout(connection);
     try (BlockTable table = new BlockTable(connection)) {
       Collection<Block> blocks = table.all().values();
       return blocks.size() == tables.size()
           && blocks.stream()
               .allMatch(
                   block ->
-                      block.rule().equals(rule)
+                      layout.filter(it -> it.has(block.rule())).isPresent()
                           && tables.contains(block.table())
                           && schema.table(block.table()).orElseThrow().id() == block.number());
     }
@@ -156,7 +154,7 @@ public final class KeyBlocks {
     if (tables.isEmpty()) {
       remove(connection);
     } else {
-      BlockTable.create(connection);
+      BlockSql.create(connection);
       AddedAutoincrement.set(connection, tables);
     }
   }
@@ -165,14 +163,19 @@ public final class KeyBlocks {
   static void remove(Connection connection) throws SQLException {
     if (BlockTable.exists(connection)) {
       try (BlockTable table = new BlockTable(connection)) {
-        Map<String, Long> counters = table.counters();
+        Map<String, Counter> counters = table.counters();
+        Map<Long, Long> unapplied = HookSql.largestChosen(connection);
         for (Block block : table.all().values()) {
-          Long counter = counters.get(block.table());
-          if (counter != null) {
-            table.setCounter(block.table(), counter == block.first() - 1 ? block.used() : counter);
+          Counter counter = counters.get(block.table());
+          if (counter != null && counter.first() <= BlockRule.LAST) {
+            long largest =
+                Math.max(
+                    table.largestKey(block.table()), unapplied.getOrDefault(block.number(), 0L));
+            table.setCounter(block.table(), block.past(largest, counter.largest()).used());
           }
         }
       }
+      BlockSql.drop(connection);
       Statements.execute(connection, "DROP TABLE main." + BlockTable.NAME);
     }
     AddedAutoincrement.set(connection, Set.of());
@@ -194,8 +197,7 @@ public final class KeyBlocks {
           new BlockPlacement(
               connection,
               blocks,
-              rule(connection).orElseThrow(),
-              MARGIN,
+              layout(connection).orElseThrow(),
               Objects.requireNonNull(state).get().position() >= 0);
       for (String name : new TreeSet<>(tables)) {
         boolean created = before.table(name).orElseThrow().id() == 0;

@@ -36,6 +36,11 @@ public final class OlderTexts {
 
   /** Does nothing to a file of this release. In a write transaction. */
   public static void rewrite(Connection connection) throws SQLException {
+    rewriteFormatTwo(connection);
+    OlderBlocks.rewrite(connection);
+  }
+
+  private static void rewriteFormatTwo(Connection connection) throws SQLException {
     Map<String, String> texts = new HashMap<>();
     Map<String, Deque<String>> probes = new HashMap<>();
     try (Query query =

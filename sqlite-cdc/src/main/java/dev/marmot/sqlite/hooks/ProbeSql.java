@@ -116,7 +116,8 @@ final class ProbeSql {
   private String equalsNew(UniqueIndex.Term term, UniqueIndex index) {
     if (!term.expression()) {
       String column = Sql.quote(term.sql());
-      return "%s COLLATE %s=%s".formatted(column, term.collation(), row("NEW.", column));
+      String collate = term.isImplied() ? "" : " COLLATE " + term.collation();
+      return column + collate + "=" + row("NEW.", column);
     }
     // The same text over the new row's values; on its left side the planner sees the index's term.
     // The expression may fail for rows that the condition of a partial index leaves out.

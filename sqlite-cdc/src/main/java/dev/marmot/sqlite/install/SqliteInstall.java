@@ -140,6 +140,21 @@ public final class SqliteInstall implements InstallTransaction {
   }
 
   @Override
+  public List<RowMove> evictionsSince(int self, long position) {
+    List<RowMove> moves = new ArrayList<>();
+    transaction.run(
+        "read which rows moved",
+        () -> {
+          for (RowMove move : MovedRows.evictedSince(differences.reading(), self, position)) {
+            if (!side.contested(covered).isChosen(move.table(), move.from())) {
+              moves.add(move);
+            }
+          }
+        });
+    return moves;
+  }
+
+  @Override
   public void follow(List<RowMove> moves, long covered) {
     transaction.run("give rows other keys", () -> pending.follow(moves, covered));
   }
@@ -183,7 +198,8 @@ public final class SqliteInstall implements InstallTransaction {
           }
           transaction.forgetReadRows();
           pending.fillVacated();
-          side.keys().blocks().install(differences.reading());
+          side.keys().install(differences.reading());
+          side.settings().install(differences.reading());
           documents.noteWritten();
           for (TableSchema table : differences.lacking()) {
             refused.holdAll(table);

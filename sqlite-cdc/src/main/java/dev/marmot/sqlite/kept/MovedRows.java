@@ -39,7 +39,13 @@ public final class MovedRows implements AutoCloseable {
                 + ") VALUES(?1,?2,?3,?4,?5,?6)");
     forget =
         new Query(connection, "DELETE FROM main.__marmot_moved WHERE origin=?1 AND position<=?2");
-    origins = new Query(connection, "SELECT DISTINCT origin FROM main.__marmot_moved");
+    // SELECT DISTINCT would read every row.
+    origins =
+        new Query(
+            connection,
+            "WITH RECURSIVE o(n) AS (SELECT min(origin) FROM main.__marmot_moved UNION ALL"
+                + " SELECT (SELECT min(origin) FROM main.__marmot_moved WHERE origin>n) FROM o"
+                + " WHERE n NOT NULL) SELECT n FROM o WHERE n NOT NULL");
   }
 
   void begin(boolean found) throws SQLException {
@@ -70,6 +76,19 @@ public final class MovedRows implements AutoCloseable {
                 + " FROM main.__marmot_moved WHERE origin=?1 AND file=?2 AND position>?3"
                 + " ORDER BY position")) {
       return moves(query.bind(1, origin).bind(2, file).bind(3, position));
+    }
+  }
+
+  /** The rows that made way for those of other nodes behind a position; on any connection. */
+  public static List<RowMove> evictedSince(Connection connection, int self, long position)
+      throws SQLException {
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT "
+                + COLUMNS
+                + " FROM main.__marmot_moved WHERE origin=?1 AND file<>?2 AND position>?3")) {
+      return moves(query.bind(1, RowMove.EVICTED).bind(2, self).bind(3, position));
     }
   }
 

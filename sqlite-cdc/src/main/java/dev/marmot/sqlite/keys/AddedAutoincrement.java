@@ -4,11 +4,13 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.Autoincrement;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * Adds AUTOINCREMENT to tables of the application, and takes it away. Only their text changes. Pure
@@ -25,6 +27,11 @@ public final class AddedAutoincrement {
    */
   public static Map<String, String> due(Connection connection, Set<String> tables)
       throws SQLException {
+    // A node of format 3 that copies this file would take the longer text for a migration.
+    UnaryOperator<String> mark =
+        ClusterSettings.load(connection).isPresent()
+            ? Autoincrement::withPlainKeyName
+            : Autoincrement::marked;
     Map<String, String> texts = new TreeMap<>();
     try (Query query =
         new Query(
@@ -33,10 +40,8 @@ public final class AddedAutoincrement {
       query.forEach(
           row -> {
             String sql = row.text(1);
-            String wanted =
-                tables.contains(row.text(0))
-                    ? Autoincrement.marked(sql)
-                    : Autoincrement.unmarked(sql);
+            String declared = Autoincrement.unmarked(sql);
+            String wanted = tables.contains(row.text(0)) ? mark.apply(declared) : declared;
             if (!wanted.equals(sql)) {
               texts.put(row.text(0), wanted);
             }

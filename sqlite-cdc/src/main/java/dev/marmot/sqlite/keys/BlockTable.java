@@ -12,17 +12,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The table in which triggers look up this node's keys, and the two triggers that go on to the next
- * block without Marmot (docs/internals/sqlite.md#key-blocks). Confined to the thread of its
- * connection.
+ * The table in which triggers look up this node's key blocks, and the counters in {@code
+ * sqlite_sequence} (docs/internals/sqlite.md#key-blocks). Confined to the thread of its connection.
  */
 public final class BlockTable implements AutoCloseable {
   public static final String NAME = Sql.KEY_BLOCKS;
 
   /**
-   * {@code given} is the key that the present insert supplies, or -1. The insert trigger sets
-   * {@code used} from the key {@code due} on. AUTOINCREMENT keeps {@code sqlite_sequence} in the
-   * file through VACUUM.
+   * {@code given} is the last key that an insert has supplied. {@code peek} is the counter at the
+   * start of this node's first block, and {@code due} what it lacks to a period. {@code spot} is
+   * {@link BlockRule#members}. AUTOINCREMENT keeps {@code sqlite_sequence} in the file through
+   * VACUUM.
    */
   private static final String TABLE =
       "CREATE TABLE "
@@ -30,31 +30,29 @@ public final class BlockTable implements AutoCloseable {
           + "(tbl INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT, given INTEGER, peek INTEGER,"
           + " used INTEGER, due INTEGER, low INTEGER, high INTEGER, spot INTEGER, period INTEGER, home INTEGER, size INTEGER, span INTEGER)";
 
-  /**
-   * A statement writes its counter back to the row that it read, so the next block goes into a row
-   * with a lower rowid, {@code spot}, which the next statement finds first. The first key of that
-   * block removes the row again: a statement that runs into the block has the larger counter.
-   */
-  private static final String HOP =
-      """
-      CREATE TRIGGER __marmot__hop AFTER UPDATE OF used ON %1$s WHEN NEW.used<%2$d AND NOT EXISTS(SELECT 1 FROM __marmot_guard) \
-      AND NOT EXISTS(SELECT 1 FROM sqlite_sequence WHERE name=NEW.name AND seq>NEW.used) BEGIN \
-      UPDATE %1$s SET low=%3$s,due=%3$s,high=%3$s+span-1,\
-      spot=min((SELECT min(spot) FROM %1$s),(SELECT ifnull(min(rowid),0) FROM sqlite_sequence))-1 WHERE tbl=NEW.tbl AND used>=high; \
-      UPDATE %1$s SET due=high WHERE tbl=NEW.tbl AND used>=low; \
-      DELETE FROM sqlite_sequence WHERE name=NEW.name; \
-      INSERT INTO sqlite_sequence(rowid,name,seq) SELECT spot,name,low-1 FROM %1$s WHERE tbl=NEW.tbl AND used<low; END"""
-          .formatted(NAME, BlockRule.LAST, "used+period-(used-home+period)%period");
-
-  /** An insert that a UNIQUE index turns away takes a key, and fires no AFTER trigger. */
-  private static final String PEEK =
-      """
-      CREATE TRIGGER __marmot__peek AFTER UPDATE OF peek ON %1$s WHEN NEW.given=-1 BEGIN \
-      UPDATE %1$s SET used=%2$s WHERE tbl=NEW.tbl AND %2$s>=high; END"""
-          .formatted(NAME, "(SELECT seq+1 FROM sqlite_sequence WHERE name=NEW.name)");
-
+  /** In a snapshot of format 3, {@code spot} is not positive. */
   private static final String READ =
-      "SELECT tbl,name,period,home,size,span,low,high,used FROM main." + NAME;
+      "SELECT tbl,name,period,home,size,span,max(spot,0),low,high,max(used,given) FROM main."
+          + NAME;
+
+  /**
+   * The rows of one table in {@code sqlite_sequence}.
+   *
+   * @param first the one that SQLite reads; -1 if there is none
+   * @param largest of those that are dealt out; the application may have inserted a start value
+   * @param isExhausted whether one has the largest possible key, after which inserts fail
+   */
+  public record Counter(long first, long largest, boolean isExhausted) {
+    public static final Counter NONE = new Counter(-1, -1, false);
+
+    private static Counter of(long seq) {
+      return new Counter(seq, seq > BlockRule.LAST ? -1 : seq, seq == Long.MAX_VALUE);
+    }
+
+    private Counter and(Counter later) {
+      return new Counter(first, Math.max(largest, later.largest), isExhausted || later.isExhausted);
+    }
+  }
 
   private final Connection connection;
   private final Query all;
@@ -72,7 +70,7 @@ public final class BlockTable implements AutoCloseable {
     write =
         new Query(
             connection,
-            "REPLACE INTO main." + NAME + " VALUES(?1,?2,0,0,?3,?5,?4,?5,0,?6,?7,?8,?9)");
+            "REPLACE INTO main." + NAME + " VALUES(?1,?2,0,?7-1,?3,?6+1-?7,?4,?5,?10,?6,?7,?8,?9)");
     counters =
         new Query(
             connection,
@@ -87,28 +85,10 @@ public final class BlockTable implements AutoCloseable {
         != 0;
   }
 
-  /** Whether the table has its triggers, too. */
-  public static boolean isComplete(Connection connection) throws SQLException {
-    try (Query query =
-        new Query(connection, "SELECT count(*) FROM main.sqlite_schema WHERE sql IN (?1,?2)")) {
-      return query.bind(1, HOP).bind(2, PEEK).number(0) == 2;
-    }
-  }
-
-  /** Creates what is missing. */
+  /** Creates the table if it is missing. */
   public static void create(Connection connection) throws SQLException {
     if (!exists(connection)) {
       Statements.execute(connection, TABLE);
-    }
-    if (!isComplete(connection)) {
-      for (String sql :
-          List.of(
-              "DROP TRIGGER IF EXISTS main.__marmot__hop",
-              "DROP TRIGGER IF EXISTS main.__marmot__peek",
-              HOP,
-              PEEK)) {
-        Statements.execute(connection, sql);
-      }
     }
   }
 
@@ -126,27 +106,36 @@ public final class BlockTable implements AutoCloseable {
   }
 
   private static Block block(Query.Row row) throws SQLException {
-    BlockRule rule = new BlockRule(row.number(2), row.number(3), row.number(4), row.number(5));
-    return new Block(row.number(0), row.text(1), rule, row.number(6), row.number(7), row.number(8));
+    BlockRule rule =
+        new BlockRule(row.number(2), row.number(3), row.number(4), row.number(5), row.number(6));
+    // Format 3 has left tables beyond the last block after the largest possible key.
+    boolean isBeyond = row.number(8) > BlockRule.LAST;
+    return new Block(
+        row.number(0),
+        row.text(1),
+        rule,
+        isBeyond ? 1 : row.number(7),
+        isBeyond ? 0 : row.number(8),
+        row.number(9) > BlockRule.LAST ? 0 : row.number(9));
   }
 
-  /** The counters in {@code sqlite_sequence} by table. Of several rows SQLite reads the first. */
-  public Map<String, Long> counters() throws SQLException {
-    Map<String, Long> found = new HashMap<>();
-    counters.forEach(row -> found.putIfAbsent(row.text(0), row.number(1)));
+  /** By table. */
+  public Map<String, Counter> counters() throws SQLException {
+    Map<String, Counter> found = new HashMap<>();
+    counters.forEach(row -> found.merge(row.text(0), Counter.of(row.number(1)), Counter::and));
     return found;
   }
 
+  /** Of the keys that are dealt out. */
   public long largestKey(String table) throws SQLException {
-    return Statements.number(connection, "SELECT max(rowid) FROM main." + Sql.quote(table));
+    return Statements.number(
+        connection,
+        "SELECT max(rowid) FROM main.%s WHERE rowid<=%d"
+            .formatted(Sql.quote(table), BlockRule.LAST));
   }
 
-  /**
-   * Has SQLite choose the table's next key from a block.
-   *
-   * @param counter what {@code sqlite_sequence} says now
-   */
-  public void enter(Block block, long counter) throws SQLException {
+  /** Has SQLite choose the table's next key from a block. */
+  public void enter(Block block, Counter counter) throws SQLException {
     BlockRule rule = block.rule();
     write
         .bind(1, block.number())
@@ -158,19 +147,19 @@ public final class BlockTable implements AutoCloseable {
         .bind(7, rule.home())
         .bind(8, rule.length())
         .bind(9, rule.span())
+        .bind(10, rule.members())
         .update();
     long wanted = Math.max(block.used(), block.first() - 1);
-    if (wanted != counter) {
+    boolean isBeyond = counter.first() > BlockRule.LAST && !counter.isExhausted();
+    if (!isBeyond && !counter.equals(Counter.of(wanted))) {
       setCounter(block.table(), wanted);
     }
   }
 
-  /** Leaves one row for the table in {@code sqlite_sequence}; none for a negative counter. */
+  /** Leaves one row for the table in {@code sqlite_sequence}. */
   public void setCounter(String table, long counter) throws SQLException {
     forget.bind(1, table).update();
-    if (counter >= 0) {
-      count.bind(1, table).bind(2, counter).update();
-    }
+    count.bind(1, table).bind(2, counter).update();
   }
 
   public void remove(Block block) throws SQLException {
@@ -185,9 +174,21 @@ public final class BlockTable implements AutoCloseable {
   }
 
   /** Empty for a table without a block. */
-  public static Optional<BlockRule> ruleOf(Connection connection, long number) throws SQLException {
-    try (BlockTable table = new BlockTable(connection)) {
-      return table.of(number).map(Block::rule);
+  public static Optional<Block> blockOf(Connection connection, long number) throws SQLException {
+    List<Block> found = new ArrayList<>(1);
+    try (Query one = new Query(connection, READ + " WHERE tbl=?1")) {
+      one.bind(1, number).forEach(row -> found.add(block(row)));
+    }
+    return found.stream().findFirst();
+  }
+
+  /** Counts a key as used in a copy, whose blocks nobody maintains. */
+  public static void raiseUsed(Connection connection, String table, long key) throws SQLException {
+    if (key <= BlockRule.LAST && exists(connection)) {
+      try (Query raise =
+          new Query(connection, "UPDATE main." + NAME + " SET used=max(used,?2) WHERE name=?1")) {
+        raise.bind(1, table).bind(2, key).update();
+      }
     }
   }
 }

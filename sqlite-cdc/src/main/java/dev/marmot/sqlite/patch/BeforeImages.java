@@ -38,6 +38,7 @@ public final class BeforeImages {
   private final AtomicLong fallbacks = new AtomicLong();
   private volatile MergePolicy policy;
   private volatile BooleanSupplier allowed = () -> false;
+  private volatile BooleanSupplier adding = () -> false;
   private volatile boolean active;
   private volatile long scanned;
   private volatile long bytes;
@@ -54,6 +55,7 @@ public final class BeforeImages {
     this.policy = policy;
     this.oneWriter = state.writers().hasOneWriter();
     this.versions = new PendingVersions(state.newestOwnSeq(), mostBytes);
+    this.versions.ordered(state.newestOwnSeq(), state.newestSeenOwnSeq());
     this.pinned = new PinnedRows(options, versions);
   }
 
@@ -88,7 +90,8 @@ public final class BeforeImages {
   }
 
   /** The file is open and its rows are about to be sent; nothing is remembered before. */
-  public void begin(BooleanSupplier allNodesMerge) {
+  public void begin(BooleanSupplier allNodesMerge, BooleanSupplier allNodesAdd) {
+    adding = allNodesAdd;
     allowed = allNodesMerge;
     change(
         () -> {
@@ -99,6 +102,10 @@ public final class BeforeImages {
 
   public MergePolicy policy() {
     return policy;
+  }
+
+  StoreOptions options() {
+    return options;
   }
 
   /** Whether any table merges, and several nodes write. */
@@ -172,11 +179,13 @@ public final class BeforeImages {
       throws SQLException {
     scan(view, captured.newest().seq());
     versions.capturesAfter(afterSeq);
-    versions.capturedUpTo(captured.maxSeq());
+    versions.capturedUpTo(captured.maxSeq(), captured.newest().seq());
     if (!active) {
       return captured;
     }
-    RowEdits edits = new RowEdits(versions, policy, options, shadowed, allowed.getAsBoolean());
+    RowEdits edits =
+        new RowEdits(
+            versions, policy, options, shadowed, allowed.getAsBoolean(), adding.getAsBoolean());
     List<RowImage> rows = edits.describe(view, afterSeq, captured.rows());
     fallbacks.addAndGet(edits.fallbacks());
     return captured.withRows(rows);
@@ -231,6 +240,7 @@ public final class BeforeImages {
         () -> {
           long ownSeq = commit.state().newestOwnSeq();
           versions.applied(ownSeq);
+          versions.ordered(ownSeq, commit.state().newestSeenOwnSeq());
           commit.lost().forEach(versions::forget);
           commit.rebased().forEach(versions::rebased);
           versions.restart(commit.invalid());

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.model.TableText;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
@@ -200,6 +201,25 @@ public record ColumnTies(
         places(counters),
         Set.copyOf(places(unique)),
         !table.uniqueIndexes().isEmpty());
+  }
+
+  List<String> counters(ColumnGroups groups) {
+    return groups.counters().stream().map(table.columns()::get).toList();
+  }
+
+  /** The counter columns of each table that merges and has any. */
+  public static Map<TableSchema, List<String>> counters(
+      Connection connection, DatabaseSchema schema, MergePolicy policy, StoreOptions options)
+      throws SQLException {
+    Map<TableSchema, List<String>> found = new HashMap<>();
+    for (TableSchema table : schema.tables().values()) {
+      if (policy.merges(table.name()) && policy.says(PolicyRule.Kind.COUNTER, table.name())) {
+        ColumnTies ties = read(connection, table);
+        found.put(table, ties.counters(ties.groups(policy, options)));
+      }
+    }
+    found.values().removeIf(List::isEmpty);
+    return found;
   }
 
   private List<Integer> places(Set<String> names) {

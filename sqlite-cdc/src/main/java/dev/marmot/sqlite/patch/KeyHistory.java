@@ -4,6 +4,8 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.hooks.IncrementSql;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -61,6 +63,9 @@ final class KeyHistory {
   private long resend;
   private long write;
 
+  /** Only of a row whose before-image was not known from the start. */
+  private @Nullable Increments increments;
+
   KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
     this.table = table;
     this.keyHash = keyHash;
@@ -111,7 +116,7 @@ final class KeyHistory {
   }
 
   long bytes() {
-    return bytes;
+    return bytes + (increments == null ? 0 : increments.bytes());
   }
 
   long newest() {
@@ -147,6 +152,45 @@ final class KeyHistory {
     }
     updated = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate();
     newest = seq;
+  }
+
+  /** Keeps the increments of the writes after this change log row from now on. */
+  void keepIncrementsAfter(long seq) {
+    increments = new Increments(seq);
+  }
+
+  /**
+   * Call after {@link #logged}.
+   *
+   * @param update null if it is not known what the write has added to the counters
+   */
+  void added(Increments.@Nullable Update update) {
+    if (increments != null && update != null && updated) {
+      increments.add(update);
+    } else if (increments != null) {
+      increments.forgetUpTo(newest);
+    }
+  }
+
+  /**
+   * The row in the file without the increments that the change sets up to this change log row lack;
+   * null if they are not known.
+   *
+   * @param doubtfulUpTo an earlier process may have sent any writes up to this change log row
+   */
+  @Nullable RowImage withoutIncrements(
+      RowImage row, long maxSeq, long doubtfulUpTo, MergePolicy policy, StoreOptions options) {
+    if (increments == null || row.tombstone() || !row.shape().equals(table.shape())) {
+      return null;
+    }
+    List<Sent> sent = versions();
+    int last = lastIndex(sent, maxSeq);
+    return increments.subtract(
+        row,
+        covered(maxSeq),
+        last >= 0 && sent.get(last).upTo() > 0 ? 0 : doubtfulUpTo,
+        IncrementSql.signature(table.counters(policy, options)),
+        table.groups(policy, options));
   }
 
   /** The table was altered: only what the change log says still holds. */
@@ -188,7 +232,7 @@ final class KeyHistory {
   }
 
   private boolean isPatchOfBefore(RowImage image) {
-    return before != null && isUpdate(image) && image.edit().isPatch() && !image.tombstone();
+    return before != null && isUpdate(image) && image.edit().hasBeforeImage() && !image.tombstone();
   }
 
   /** What was captured after this change log row will never be ordered. */
@@ -199,6 +243,9 @@ final class KeyHistory {
 
   /** Keeps only the newest of the versions that are applied. */
   void compact(long applied) {
+    if (increments != null) {
+      increments.forgetUpTo(covered(applied));
+    }
     int last = lastIndex(several, applied);
     if (last > 0) {
       keep(List.copyOf(several.subList(last, several.size())));
@@ -210,6 +257,7 @@ final class KeyHistory {
   void forget() {
     versions().forEach(version -> forgottenUpTo = Math.max(forgottenUpTo, version.maxSeq()));
     keep(List.of());
+    increments = null;
     forgetWrites();
   }
 

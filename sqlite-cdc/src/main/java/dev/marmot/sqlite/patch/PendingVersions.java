@@ -3,6 +3,7 @@ package dev.marmot.sqlite.patch;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -38,6 +39,18 @@ final class PendingVersions {
 
   /** While the log is read a second time, the row at which the first reading had ended; else 0. */
   private long rereadUpTo;
+
+  /**
+   * A change set that a limit has cut has some later writes of its keys, and lacks some earlier
+   * ones. This is the newest change log row that the last such change set had seen.
+   */
+  private long cutUpTo;
+
+  /** The same of those that an earlier process has sent, so that no history knows their rows. */
+  private long inheritedCutUpTo;
+
+  /** The increments in the change log row that was read last. */
+  private Increments.@Nullable Update increments;
 
   /** Where before-images come from. */
   interface Source {
@@ -119,7 +132,10 @@ final class PendingVersions {
           scanned,
           (seq, number, cause, row) -> {
             TrackedTable table = table(view, number);
-            if (table != null && table.merges(policy)) {
+            if (cause.table() == Hooks.NO_TABLE) {
+              increments =
+                  Increments.Update.parse(seq + 1, log.signature(row), log.increments(row));
+            } else if (table != null && table.merges(policy)) {
               List<SqliteValue> key = log.key(row, RowReader.keyArity(table.schema()));
               if (!key.contains(SqliteValue.Null.NULL)) {
                 note(
@@ -158,20 +174,27 @@ final class PendingVersions {
       return;
     }
     history.logged(write.seq(), write.cause(), write.effect());
+    Increments.Update added = increments;
+    history.added(added != null && added.seq() == write.seq() && bytes < mostBytes ? added : null);
     bytes += history.bytes();
   }
 
   private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {
-    if (applied >= untrackedUpTo
-        && write.seq() > rereadUpTo
-        && source.precedes(write.seq(), write.table())) {
-      return new KeyHistory(
-          write.table(),
-          key.keyHash(),
-          write.cause().created() ? key : source.find(write.table(), key));
+    boolean isFirst =
+        applied >= untrackedUpTo
+            && write.seq() > rereadUpTo
+            && source.precedes(write.seq(), write.table());
+    RowImage before = null;
+    if (isFirst) {
+      before = write.cause().created() ? key : source.find(write.table(), key);
     }
-    KeyHistory history = new KeyHistory(write.table(), key.keyHash(), null);
-    if (applied < untrackedUpTo || write.seq() <= captured) {
+    KeyHistory history = new KeyHistory(write.table(), key.keyHash(), before);
+    if (before == null) {
+      history.keepIncrementsAfter(
+          Math.max(
+              applied < untrackedUpTo ? untrackedUpTo : 0, write.seq() <= cutUpTo ? cutUpTo : 0));
+    }
+    if (!isFirst && (applied < untrackedUpTo || write.seq() <= captured)) {
       history.sent(captured, 0, null, false); // earlier writes may be in flight
     }
     return history;
@@ -210,9 +233,21 @@ final class PendingVersions {
     captured = maxSeq;
   }
 
-  /** It has ended with this one. */
-  void capturedUpTo(long maxSeq) {
+  /** It has ended with one change log row, and has seen another. */
+  void capturedUpTo(long maxSeq, long newest) {
     captured = maxSeq;
+    cutUpTo = newest > maxSeq ? newest : cutUpTo;
+  }
+
+  /** The same for a change set that is applied, and that an earlier process may have sent. */
+  void ordered(long maxSeq, long newest) {
+    if (captured == Long.MAX_VALUE && newest > maxSeq) {
+      inheritedCutUpTo = Math.max(inheritedCutUpTo, newest);
+    }
+  }
+
+  long inheritedCutUpTo() {
+    return inheritedCutUpTo;
   }
 
   /**

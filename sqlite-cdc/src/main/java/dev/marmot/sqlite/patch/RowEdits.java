@@ -21,6 +21,7 @@ public final class RowEdits {
   private final StoreOptions options;
   private final Shadowed shadowed;
   private final boolean allowed;
+  private final boolean adding;
   private int fallbacks;
 
   /** Reads what the file keeps under a pending key that another node has written. */
@@ -36,7 +37,9 @@ public final class RowEdits {
       MergePolicy policy,
       StoreOptions options,
       Shadowed shadowed,
-      boolean allowed) {
+      boolean allowed,
+      boolean adding) {
+    this.adding = adding;
     this.versions = versions;
     this.policy = policy;
     this.options = options;
@@ -102,12 +105,14 @@ public final class RowEdits {
     List<RowImage> kept = row.over() ? shadowed.under(row) : List.of();
     RowImage before = resends ? null : before(row, history, kept, afterSeq);
     if (before == null) {
-      return whole(
-          row,
-          reinserted
-              || (kept.size() == 2 && kept.get(1).tombstone())
-              || history.insertsAfter(afterSeq)
-              || row.ownership() != RowImage.KeyOwnership.NONE);
+      RowImage whole =
+          whole(
+              row,
+              reinserted
+                  || (kept.size() == 2 && kept.get(1).tombstone())
+                  || history.insertsAfter(afterSeq)
+                  || row.ownership() != RowImage.KeyOwnership.NONE);
+      return whole.edit().isWhole() ? withIncrements(whole, history, afterSeq) : whole;
     }
     boolean over = row.over() && !kept.get(0).sameContent(kept.get(1));
     boolean patchOver = over && options.keeps(MergeRule.PATCH_SAYS_OVER);
@@ -123,6 +128,20 @@ public final class RowEdits {
         row.edited(
             history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
     return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
+  }
+
+  private RowImage withIncrements(RowImage whole, KeyHistory history, long afterSeq) {
+    RowImage before =
+        adding && options.keeps(MergeRule.LOGGED_INCREMENTS_ADD)
+            ? history.withoutIncrements(
+                whole, afterSeq, versions.inheritedCutUpTo(), policy, options)
+            : null;
+    if (before == null) {
+      return whole;
+    }
+    Edit edit = history.table().groups(policy, options).wholeAdding(before.values());
+    RowImage row = whole.edited(edit, whole.over());
+    return Slicer.rawBytes(row) > options.maxRowBytes() ? whole : row;
   }
 
   private RowImage insert(RowImage row, KeyHistory history, boolean over) {

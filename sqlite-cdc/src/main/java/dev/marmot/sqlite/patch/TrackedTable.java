@@ -57,6 +57,11 @@ final class TrackedTable {
     return groups;
   }
 
+  /** The names of the counters, in the order of {@link ColumnGroups#counters}. */
+  List<String> counters(MergePolicy now, StoreOptions options) {
+    return ties.counters(groups(now, options));
+  }
+
   @SuppressWarnings("ReferenceEquality") // each change makes another object
   private void follow(MergePolicy now) {
     if (policy != now) {

@@ -14,13 +14,16 @@ import java.sql.SQLException;
  * with it. Each returns the CPU time of one operation, in microseconds. Stateless.
  */
 public record ManyTables(Path file) {
-  private static final int TABLES = 60;
+  public static final int TABLES = 60;
   private static final int CONNECTIONS = 20;
-  private static final int ROWS = 2_000;
+
+  /** One key block. With the next one, the table's counter would move to the front. */
+  private static final int ROWS = 1_000;
+
   private static final String COLUMNS =
       "(id INTEGER PRIMARY KEY, email TEXT NOT NULL UNIQUE, name TEXT NOT NULL, body TEXT, visits INTEGER NOT NULL DEFAULT 0, price REAL, created TEXT, updated TEXT)";
   private static final String INSERT =
-      "INSERT INTO table_1(email, name, body, visits) VALUES(%s, 'a name', 'some words of a text', 1)";
+      "INSERT INTO table_%02d(email, name, body, visits) VALUES(%s, 'a name', 'some words of a text', 1)";
 
   /** Makes the file. */
   public void create() {
@@ -28,7 +31,7 @@ public record ManyTables(Path file) {
       Statements.execute(connection, "PRAGMA journal_mode=WAL");
       Statements.execute(connection, "BEGIN");
       for (int i = 1; i <= TABLES; i++) {
-        Statements.execute(connection, "CREATE TABLE table_" + i + COLUMNS);
+        Statements.execute(connection, "CREATE TABLE table_%02d".formatted(i) + COLUMNS);
       }
       Statements.execute(connection, "COMMIT");
     } catch (SQLException e) {
@@ -43,31 +46,32 @@ public record ManyTables(Path file) {
         open -> {
           for (int i = 0; i < CONNECTIONS; i++) {
             try (Connection connection = connect()) {
-              var unused = Statements.number(connection, "SELECT visits FROM table_1 WHERE id=1");
+              var unused = Statements.number(connection, "SELECT visits FROM table_01 WHERE id=1");
             }
           }
         });
   }
 
-  /** Inserts a row with a statement that SQLite has to compile. */
-  public double unpreparedInsert() {
+  /** Inserts a row into a table, from 1, with a statement that SQLite has to compile. */
+  public double unpreparedInsert(int table) {
+    String sql = INSERT.formatted(table, "%s");
     return measure(
         ROWS,
         connection -> {
           for (int i = 0; i < ROWS; i++) {
-            try (Query insert = new Query(connection, INSERT.replace("%s", "'" + email(i) + "'"))) {
+            try (Query insert = new Query(connection, sql.replace("%s", "'" + email(i) + "'"))) {
               insert.update();
             }
           }
         });
   }
 
-  /** Inserts a row with a cached statement. */
-  public double preparedInsert() {
+  /** The same with a cached statement. */
+  public double preparedInsert(int table) {
     return measure(
         ROWS,
         connection -> {
-          try (Query insert = new Query(connection, INSERT.replace("%s", "?1"))) {
+          try (Query insert = new Query(connection, INSERT.formatted(table, "?1"))) {
             for (int i = 0; i < ROWS; i++) {
               insert.bind(1, email(i)).update();
             }
@@ -88,7 +92,7 @@ public record ManyTables(Path file) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     try (Connection connection = connect()) {
       connection.setAutoCommit(false);
-      var unused = Statements.number(connection, "SELECT count(*) FROM table_1");
+      var unused = Statements.number(connection, "SELECT count(*) FROM table_01");
       long begin = threads.getCurrentThreadCpuTime();
       work.run(connection);
       return (threads.getCurrentThreadCpuTime() - begin) / 1e3 / operations;

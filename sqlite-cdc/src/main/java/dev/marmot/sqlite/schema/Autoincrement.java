@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.schema;
 
+import dev.marmot.sqlite.db.Query;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -12,12 +13,30 @@ public final class Autoincrement {
   /** What Marmot adds to a table's text. Nobody spells it so, and SQLite ignores the case. */
   private static final String MARK = " AuToInCrEmEnT";
 
+  /** The same for {@link #withPlainKeyName}. */
+  private static final String COLLATE = " CoLlAtE ";
+
   private static final int CONFLICT_CLAUSE_TOKENS = 3;
 
   private Autoincrement() {}
 
   /** The text as the application declared it. */
   public static String unmarked(String sql) {
+    return withoutWord(withoutKeyName(sql));
+  }
+
+  private static String withoutKeyName(String sql) {
+    List<SqlTokens.Token> tokens = sql.contains(COLLATE) ? SqlTokens.of(sql) : List.of();
+    for (int at = 0; at + 1 < tokens.size(); at++) {
+      int start = tokens.get(at).start() - 1;
+      if (sql.startsWith(COLLATE, start) && tokens.get(at + 1).value().contains("PRIMARY KEY (")) {
+        return sql.substring(0, start) + sql.substring(tokens.get(at + 1).end());
+      }
+    }
+    return sql;
+  }
+
+  private static String withoutWord(String sql) {
     if (!sql.contains(MARK)) {
       return sql;
     }
@@ -49,6 +68,32 @@ public final class Autoincrement {
     return sql.substring(0, end) + MARK + sql.substring(end);
   }
 
+  /**
+   * The same, and a PRIMARY KEY clause repeats itself in the name of a collation, which SQLite
+   * ignores for the rowid. sqlite-jdbc takes all between the brackets of the last such text for the
+   * column's name. A comment would do, too, but Knex cannot parse one.
+   */
+  public static String withPlainKeyName(String declared) {
+    String sql = marked(declared);
+    List<SqlTokens.Token> tokens = SqlTokens.of(sql);
+    int at = 0;
+    while (!tokens.get(at).is("PRIMARY")) {
+      at++;
+    }
+    if (sql.equals(declared) || !tokens.get(at + 2).symbol('(') || !tokens.get(at + 3).name()) {
+      return sql;
+    }
+    SqlTokens.Token column = tokens.get(at + 3);
+    String name =
+        tokens.get(at - 2).is("CONSTRAINT") ? "CONSTRAINT " + tokens.get(at - 1).value() + " " : "";
+    return "%s%s'%s'%s"
+        .formatted(
+            sql.substring(0, column.end()),
+            COLLATE,
+            (name + "PRIMARY KEY (" + column.value() + ")").replace("'", "''"),
+            sql.substring(column.end()));
+  }
+
   /** Names as declared. */
   public static List<String> tables(Connection connection) throws SQLException {
     List<String> names = new ArrayList<>();
@@ -65,6 +110,19 @@ public final class Autoincrement {
       }
     }
     return names;
+  }
+
+  /** Whether the application itself has given the table AUTOINCREMENT. */
+  public static boolean isDeclared(Connection connection, String table) throws SQLException {
+    List<String> texts = new ArrayList<>(1);
+    try (Query query =
+        new Query(
+            connection, "SELECT sql FROM main.sqlite_schema WHERE type='table' AND name=?1")) {
+      query.bind(1, table).forEach(row -> texts.add(unmarked(row.text(0))));
+    }
+    return texts.stream()
+        .flatMap(sql -> SqlTokens.of(sql).stream())
+        .anyMatch(it -> it.is("AUTOINCREMENT"));
   }
 
   /** Those of them that replicate. */

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -27,7 +28,7 @@ public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
 
   private final TablePatterns excluded;
-  private final boolean keepBoth;
+  private final BooleanSupplier keepBoth;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
   private final Map<String, List<Catalog.Entry>> independent = new ConcurrentHashMap<>();
 
@@ -41,7 +42,7 @@ public final class SchemaReader {
    * @param excluded ordinary and virtual ones
    */
   public SchemaReader(TablePatterns excluded) {
-    this(excluded, false);
+    this(excluded, () -> false);
   }
 
   /**
@@ -50,7 +51,7 @@ public final class SchemaReader {
    * @param keepBoth whether those with an INTEGER PRIMARY KEY do
    *     (docs/concepts/keys.md#renumbering)
    */
-  public SchemaReader(TablePatterns excluded, boolean keepBoth) {
+  public SchemaReader(TablePatterns excluded, BooleanSupplier keepBoth) {
     this.excluded = excluded;
     this.keepBoth = keepBoth;
   }
@@ -95,7 +96,10 @@ public final class SchemaReader {
     }
     ForeignKeys.read(connection, catalog)
         .link(
-            tables, Set.copyOf(Autoincrement.tables(connection)), keepBoth, catalog.hasKeyBlocks());
+            tables,
+            Set.copyOf(Autoincrement.tables(connection)),
+            keepBoth.getAsBoolean(),
+            catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(catalog.userTables());
     independent.keySet().retainAll(known.keySet());

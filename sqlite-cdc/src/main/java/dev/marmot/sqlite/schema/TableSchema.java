@@ -141,8 +141,13 @@ public record TableSchema(
      * One term of the index.
      *
      * @param sql the column's name, unquoted, or the expression's text
+     * @param isImplied whether a comparison with the column has this collation anyway
      */
-    public record Term(String sql, boolean expression, String collation) {}
+    public record Term(String sql, boolean expression, String collation, boolean isImplied) {
+      public Term(String sql, boolean expression, String collation) {
+        this(sql, expression, collation, false);
+      }
+    }
   }
 
   /**

@@ -18,9 +18,15 @@ final class UniqueIndexes {
   private final List<Column> columns;
   private final Map<String, String> generated;
 
+  /** Whether no column declares a collation. */
+  private final boolean isBinary;
+
   UniqueIndexes(Catalog catalog, String table, List<Column> columns) {
     this.catalog = catalog;
     this.columns = columns;
+    this.isBinary =
+        SqlTokens.of(Autoincrement.unmarked(catalog.tableSql(table))).stream()
+            .noneMatch(it -> it.is("COLLATE"));
     this.generated =
         columns.stream().anyMatch(Column::generated)
             ? GeneratedSql.parse(catalog.tableSql(table))
@@ -35,7 +41,12 @@ final class UniqueIndexes {
     for (int i = 0; i < index.parts().size(); i++) {
       Part part = index.parts().get(i);
       if (part.cid() >= 0) {
-        terms.add(new UniqueIndex.Term(part.name(), false, part.collation()));
+        terms.add(
+            new UniqueIndex.Term(
+                part.name(),
+                false,
+                part.collation(),
+                isBinary && part.collation().equals("BINARY")));
         depend(part.name(), named, computed);
       } else {
         String expression = sql.orElseThrow().terms().get(i);

@@ -15,6 +15,7 @@ import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.VersionPolicy;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.store.StoreFacts;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -107,8 +108,13 @@ public final class Adoption {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
     statement.execute(
-        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s')"
-            .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY, MergePolicy.KEY));
+        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s')"
+            .formatted(
+                VersionPolicy.POLICY,
+                KeyPolicy.KEY,
+                StoredTerm.KEY,
+                MergePolicy.KEY,
+                ClusterSettings.KEY));
   }
 
   /**

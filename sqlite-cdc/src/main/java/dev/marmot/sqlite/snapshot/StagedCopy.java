@@ -9,6 +9,7 @@ import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,8 +98,13 @@ final class StagedCopy implements StagedReplica {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN");
       statement.execute(
-          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s')"
-              .formatted(VersionPolicy.POLICY, KeyPolicy.KEY, StoredTerm.KEY, MergePolicy.KEY));
+          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s')"
+              .formatted(
+                  VersionPolicy.POLICY,
+                  KeyPolicy.KEY,
+                  StoredTerm.KEY,
+                  MergePolicy.KEY,
+                  ClusterSettings.KEY));
       statement.execute(
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));

@@ -92,10 +92,10 @@ final class CurrentFile implements AutoCloseable {
     sides().capture().sendDocumentsIf(allowed);
   }
 
-  void sendEditsIf(BooleanSupplier allowed) {
+  void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
     Consumer<StoreSides> begin =
         sides -> {
-          sides.beforeImages().begin(allowed);
+          sides.beforeImages().begin(allowed, adding);
           sides.schema().ifPresent(both -> both.capture().movePin());
         };
     whenMoving(begin);

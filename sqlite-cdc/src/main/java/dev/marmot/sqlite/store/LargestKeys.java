@@ -2,15 +2,33 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.keys.Block;
+import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Reads how far the keys of the replicated tables have got. Pure functions. */
 final class LargestKeys {
   private LargestKeys() {}
+
+  /** The tables whose key blocks are going to shrink, unless a setting keeps them. */
+  static Set<String> belowSmallBlocks(Connection connection) throws SQLException {
+    if (!BlockTable.exists(connection)) {
+      return Set.of();
+    }
+    try (BlockTable blocks = new BlockTable(connection)) {
+      return blocks.all().values().stream()
+          .filter(block -> block.last() < KeyLayout.SMALL_FROM)
+          .map(Block::table)
+          .collect(Collectors.toSet());
+    }
+  }
 
   /** Where a table has several rows in sqlite_sequence, SQLite uses the first. */
   static Map<String, Long> read(Connection connection, DatabaseSchema schema) throws SQLException {

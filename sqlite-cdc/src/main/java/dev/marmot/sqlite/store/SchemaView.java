@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -71,6 +72,14 @@ public final class SchemaView implements SchemaPreview {
   /** The key after which SQLite goes on, for each replicated table that has a sequence. */
   public Map<String, Long> sequences() {
     return current.sides().status().withSchema("read the sequences", LargestKeys::read);
+  }
+
+  /** The tables that get small key blocks when their keys are large. */
+  public Set<String> shrinkingBlocks() {
+    StoreSides sides = current.sides();
+    return sides.memory().settings().filter(it -> it.options().keyReserve().isEmpty()).isPresent()
+        ? sides.status().read("read the key blocks", LargestKeys::belowSmallBlocks)
+        : Set.of();
   }
 
   /** The newest ordered changes, oldest of them first. */

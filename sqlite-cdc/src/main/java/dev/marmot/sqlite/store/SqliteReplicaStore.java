@@ -27,6 +27,7 @@ import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.Declarations;
@@ -59,10 +60,10 @@ public final class SqliteReplicaStore implements ReplicaStore {
   private @Nullable CommitWatch watch;
 
   private SqliteReplicaStore(StoreOptions options, Path database, CurrentFile file) {
-    this.options = options;
+    this.options = options.following(() -> file.sides().memory().settings());
     this.database = database;
     this.file = file;
-    this.kept = new KeptView(file, options);
+    this.kept = new KeptView(file, this.options);
   }
 
   /**
@@ -205,8 +206,8 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public void sendEditsIf(BooleanSupplier allowed) {
-    file.sendEditsIf(allowed);
+  public void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
+    file.sendEditsIf(allowed, adding);
   }
 
   @Override
@@ -291,6 +292,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** Content hash of each replicated table, all at one moment, to compare files. */
   public Map<String, String> digests() {
     return sides().status().digests();
+  }
+
+  /** The cluster's settings as of the file's position; empty before format 4. */
+  public Optional<ClusterSettings> settings() {
+    return sides().memory().settings();
   }
 
   /** The merge policy, and what merging costs. */

@@ -27,11 +27,14 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.IncrementSql;
 import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.SqliteInstall;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.patch.BeforeImages;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.FittingSnapshot;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -62,7 +65,8 @@ record StoreSides(
     FileWatch watch,
     Optional<SchemaReplication> schema,
     WalTrim walTrim,
-    BeforeImages beforeImages)
+    BeforeImages beforeImages,
+    IncrementMaintenance increments)
     implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StoreSides.class);
 
@@ -71,7 +75,7 @@ record StoreSides(
    *
    * @param first what has to see the file as it is when the hooks are installed for the first time
    */
-  static StoreSides open(DatabaseFile file, StoreOptions options, Hooks.Moment first)
+  static StoreSides open(DatabaseFile file, StoreOptions own, Hooks.Moment first)
       throws SQLException, IOException {
 
     List<AutoCloseable> opened = new ArrayList<>();
@@ -80,14 +84,15 @@ record StoreSides(
       file.useWal(write);
       boolean replicating = createTables(write);
       SchemaMemory.markTriggers(write);
-      FirstHashes.take(write, options, replicating);
-      BookkeepingMemory memory = BookkeepingMemory.load(write, options.clock());
+      FirstHashes.take(write, own, replicating);
+      BookkeepingMemory memory = BookkeepingMemory.load(write, own.clock());
+      StoreOptions options = own.following(memory::settings);
       Hooks hooks =
           new Hooks(
               options.schemaReader(),
               first,
               options.gaps(),
-              new KeyBlocks(options.keysOf(), memory::state));
+              new KeyBlocks(options.keysOf(), memory::state, memory::settings));
       WriteSide writing = WriteSide.open(write, hooks, memory, replicating, options);
       BeforeImages images = writing.merging().rememberRows();
       FileWatch watch = FileWatch.open(file.path(), memory);
@@ -113,7 +118,17 @@ record StoreSides(
       WalTrim walTrim =
           new WalTrim(write, walFile, () -> pinned.ifPresent(MigrationWatch::movePin));
       StoreSides sides =
-          new StoreSides(hooks, writing, capture, status, memory, watch, schema, walTrim, images);
+          new StoreSides(
+              hooks,
+              writing,
+              capture,
+              status,
+              memory,
+              watch,
+              schema,
+              walTrim,
+              images,
+              new IncrementMaintenance(write, options));
       opened.clear();
       return sides;
     } finally {
@@ -165,7 +180,7 @@ record StoreSides(
       if (schema.isPresent()) {
         schema.get().capture().committed();
       }
-      renewKeyBlocks();
+      renewTriggers();
       walTrim.run();
     } catch (SQLException | SqliteReplicationException e) {
       log.atWarn()
@@ -264,7 +279,7 @@ record StoreSides(
    */
   boolean keysAreDue(Runnable writing) {
     boolean due = write.keys().areDue();
-    watch.run("install the key blocks", this::renewKeyBlocks);
+    watch.run("install the key blocks", this::renewTriggers);
     if (!due) {
       return false;
     }
@@ -272,9 +287,16 @@ record StoreSides(
     return !write.keys().areDeferred();
   }
 
+  private void renewTriggers() throws SQLException {
+    renewKeyBlocks();
+    if (write.sends()) {
+      renewIncrements();
+    }
+  }
+
   /** Follows a change of the members or the writers. During a migration, its capture does that. */
   private void renewKeyBlocks() throws SQLException {
-    if (!write.keys().blocks().isStale()) {
+    if (!write.keys().areStale()) {
       return;
     }
     Connection connection = write.connection();
@@ -288,7 +310,28 @@ record StoreSides(
         return;
       }
     }
-    write.keys().blocks().renewed();
+    write.keys().renewed();
+  }
+
+  private void renewIncrements() throws SQLException {
+    MergePolicy policy = beforeImages.policy();
+    DatabaseSchema tables = write.tables().schema();
+    Connection connection = write.connection();
+    if (!increments.isStale(policy, tables) || !write.isCurrent()) {
+      return;
+    }
+    Map<String, String> due = increments.due(policy, tables);
+    if (due.isEmpty()) {
+      increments.checked(policy, tables);
+      return;
+    }
+    changeOwnObjects(
+        "install the triggers of counters",
+        in -> {
+          if (write.isCurrent()) {
+            IncrementSql.write(connection, due);
+          }
+        });
   }
 
   private boolean renewIfKnown() throws SQLException {
@@ -321,7 +364,7 @@ record StoreSides(
     List<String> warnings = new ArrayList<>(dropped.stream().toList());
     Warnings.keysWithNull(capture.keysWithNull(), warnings);
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
-    write.merging().lastNotUndone().forEach(entry -> warnings.add(Warnings.notUndone(entry)));
+    write.merging().lastWarnings().forEach(entry -> warnings.add(Warnings.of(entry)));
     if (schema.isEmpty() && beforeImages.isActive()) {
       warnings.add(Warnings.NO_BEFORE_IMAGES);
     }

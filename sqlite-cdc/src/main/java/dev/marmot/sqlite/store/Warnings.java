@@ -42,8 +42,17 @@ final class Warnings {
         + " this warning";
   }
 
+  static String of(Conflict entry) {
+    return entry.reason() == Conflict.Reason.RENUMBERED ? renumbered(entry) : notUndone(entry);
+  }
+
+  private static String renumbered(Conflict entry) {
+    return "table %s: rows were renumbered, last at position %d, so ids that the application has handed out may name other rows now; see `marmot conflicts --reason RENUMBERED`, and insert fewer rows per statement or raise --key-reserve; a restart clears this warning"
+        .formatted(entry.losing().table(), entry.position());
+  }
+
   /** A write has lost a conflict, and the row's former values were refused, too. */
-  static String notUndone(Conflict entry) {
+  private static String notUndone(Conflict entry) {
     return "table %s: a write that lost a conflict at position %d could not be undone, so %s; see `marmot conflicts`; a restart clears this warning"
         .formatted(
             entry.losing().table(),

@@ -178,7 +178,7 @@ class HooksTest {
     String schema = "CREATE TABLE t(a INTEGER PRIMARY KEY, b); INSERT INTO t VALUES(1,1);";
     try (TestFile test = TestFile.hooked(directory.resolve("a.db"), schema)) {
       for (boolean keepBoth : new boolean[] {true, false}) {
-        Hooks other = new Hooks(new SchemaReader(TablePatterns.NONE, keepBoth));
+        Hooks other = new Hooks(new SchemaReader(TablePatterns.NONE, () -> keepBoth));
         Hooks.Installed installed = other.install(test.connection, true, 0);
         assertThat(installed.hooked()).containsExactly("t");
         assertThat(installed.loggedRows()).isZero();

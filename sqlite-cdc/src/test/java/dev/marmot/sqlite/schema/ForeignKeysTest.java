@@ -23,7 +23,7 @@ class ForeignKeysTest {
         statement.execute(sql);
       }
       TablePatterns excluded = TablePatterns.of(List.of("local_*"));
-      return new TreeMap<>(new SchemaReader(excluded, true).read(connection).tables());
+      return new TreeMap<>(new SchemaReader(excluded, () -> true).read(connection).tables());
     }
   }
 

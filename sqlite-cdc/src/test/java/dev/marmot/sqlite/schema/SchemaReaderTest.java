@@ -113,7 +113,7 @@ class SchemaReaderTest {
         .containsExactly(
             new UniqueIndex(
                 "sqlite_autoindex_t_1",
-                List.of(new UniqueIndex.Term("a", false, "BINARY")),
+                List.of(new UniqueIndex.Term("a", false, "BINARY", true)),
                 Optional.empty(),
                 List.of("a"),
                 List.of()),
@@ -122,7 +122,7 @@ class SchemaReaderTest {
                 List.of(
                     new UniqueIndex.Term("b,(c", false, "NOCASE"),
                     new UniqueIndex.Term("lower(a || ',)') COLLATE RTRIM", true, "RTRIM"),
-                    new UniqueIndex.Term("e", false, "BINARY")),
+                    new UniqueIndex.Term("e", false, "BINARY", true)),
                 Optional.of("d IS NOT 'x)'"),
                 List.of("a", "b,(c", "d", "e"),
                 List.of()));
@@ -138,7 +138,7 @@ class SchemaReaderTest {
         .containsExactly(
             new UniqueIndex(
                 "sqlite_autoindex_t_1",
-                List.of(new UniqueIndex.Term("h", false, "BINARY")),
+                List.of(new UniqueIndex.Term("h", false, "BINARY", true)),
                 Optional.empty(),
                 List.of("a", "b"),
                 List.of(

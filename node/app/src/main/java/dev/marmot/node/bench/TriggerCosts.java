@@ -5,9 +5,12 @@ import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.sample.LoadTable;
 import dev.marmot.sqlite.sample.ManyTables;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
@@ -20,30 +23,48 @@ final class TriggerCosts {
   private TriggerCosts() {}
 
   static List<Measurement> measure(Rig rig) throws IOException {
-    ManyTables plain = new ManyTables(rig.folder().directory().resolve("tables-plain.db"));
-    ManyTables hooked = new ManyTables(rig.folder().directory().resolve("tables-triggers.db"));
-    plain.create();
-    hooked.create();
-    installTriggers(hooked.file());
+    ManyTables plain = tables(rig, "plain");
+    ManyTables blocks = tables(rig, "triggers");
+    ManyTables noBlocks = tables(rig, "no-blocks");
+    installTriggers(blocks.file());
+    SqliteReplicaStore.open(noBlocks.file(), StoreOptions.defaults("bench")).close();
+    List<Measurement> all = new ArrayList<>(List.of(inserts(rig)));
+    all.addAll(compareAll("60 tables", plain, blocks));
+    all.addAll(compareInserts("the last of 60 tables", ManyTables.TABLES, plain, blocks));
+    all.addAll(compareAll("60 tables without key blocks", plain, noBlocks));
+    return all;
+  }
+
+  private static ManyTables tables(Rig rig, String name) throws IOException {
+    ManyTables tables = new ManyTables(rig.folder().directory().resolve("tables-" + name + ".db"));
+    tables.create();
+    return tables;
+  }
+
+  private static List<Measurement> compareAll(String file, ManyTables plain, ManyTables hooked) {
+    List<Measurement> all = new ArrayList<>();
+    String open = file + ": open a connection and run one query";
+    all.add(compare(open, ManyTables::openAndQuery, plain, hooked));
+    all.addAll(compareInserts(file, 1, plain, hooked));
+    return all;
+  }
+
+  private static List<Measurement> compareInserts(
+      String what, int table, ManyTables plain, ManyTables hooked) {
     return List.of(
-        inserts(rig),
         compare(
-            "60 tables: open a connection and run one query",
-            ManyTables::openAndQuery,
+            what + ": an insert that is not prepared",
+            it -> it.unpreparedInsert(table),
             plain,
             hooked),
-        compare(
-            "60 tables: an insert that is not prepared",
-            ManyTables::unpreparedInsert,
-            plain,
-            hooked),
-        compare("60 tables: a prepared insert", ManyTables::preparedInsert, plain, hooked));
+        compare(what + ": a prepared insert", it -> it.preparedInsert(table), plain, hooked));
   }
 
   /** With key blocks, as on a node of a new cluster with three writers. */
   private static void installTriggers(Path file) {
     KeyPolicy.setForAll(file);
     KeyOwner owner = new KeyOwner(1, Set.of(1, 2, 3));
+    new ClusterSettings(0, owner.founders(), SharedOptions.DEFAULT).saveAsFirst(file);
     SqliteReplicaStore.open(file, StoreOptions.defaults("bench").withKeysOf(owner)).close();
   }
 

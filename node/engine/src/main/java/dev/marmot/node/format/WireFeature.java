@@ -31,7 +31,11 @@ public enum WireFeature {
   /** {@code Record.undoable} and repairs: an older node would delete the row that came first. */
   UNDO(4),
   /** The policy's rule {@code upsert}, and its {@code Row.kind}: an older node can read neither. */
-  UPSERTS(4);
+  UPSERTS(4),
+  /** The {@code Row.kind} of a whole row with increments, which an older node cannot read. */
+  INCREMENTS(4),
+  /** {@code Fence.settings}: an older node would go on with its own options and key blocks. */
+  SETTINGS(4);
 
   private final int format;
 

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.apply.Applier;
+import dev.marmot.node.replication.apply.RowidRules.Moved;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -199,6 +200,11 @@ public final class Donation implements AutoCloseable {
 
     @Override
     public void applied(Placed placed) {
+      for (Moved evicted : placed.evicted()) {
+        if (placed.changes().file() != donor && keyHashes.remove(evicted.from().keyHash())) {
+          keyHashes.add(evicted.to().keyHash());
+        }
+      }
       if (placed.changes().file() == donor) {
         placed.changes().rows().forEach(row -> keyHashes.remove(row.keyHash()));
         placed.moved().forEach(moved -> keyHashes.remove(moved.from().keyHash()));

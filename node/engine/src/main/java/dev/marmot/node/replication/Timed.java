@@ -46,8 +46,8 @@ final class Timed {
       }
 
       @Override
-      public void sendEditsIf(BooleanSupplier allowed) {
-        source.sendEditsIf(allowed);
+      public void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
+        source.sendEditsIf(allowed, adding);
       }
 
       @Override

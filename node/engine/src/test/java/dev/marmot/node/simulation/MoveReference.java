@@ -7,6 +7,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ import java.util.Map;
  * reading than the one under test. Confined to the simulation's thread.
  */
 final class MoveReference {
-  /** The key that the first row of a table gets that moves; each further one gets one less. */
+  /** New keys count down from here, and ascend within one change set. */
   private static final long FIRST = 1_000_000_000;
 
   private record Inserted(int origin, RowKey key) {}
@@ -35,13 +36,21 @@ final class MoveReference {
 
   /** The rows of an accepted change set, each under the key that everybody has it under. */
   CapturedChanges place(ChangeSetId id, long position, CapturedChanges changes) {
-    for (RowImage image : changes.rows()) {
-      long key = key(id.origin(), changes, SampleTable.key(image));
-      boolean known = key != image.rowid().orElseThrow();
-      if (image.movable() && !known && writers.isUnseen(id.origin(), changes, image)) {
-        move(id, position, image);
-      }
-    }
+    List<RowImage> moving =
+        changes.rows().stream()
+            .filter(RowImage::movable)
+            .filter(it -> key(id.origin(), changes, SampleTable.key(it)) == number(it))
+            .filter(it -> writers.isUnseen(id.origin(), changes, it))
+            .toList();
+    Map<RowKey, Long> keys = new HashMap<>();
+    moving.stream()
+        .sorted(Comparator.comparingLong(MoveReference::number).reversed())
+        .forEach(
+            it ->
+                keys.put(
+                    SampleTable.key(it),
+                    given.merge(SampleTable.of(it), FIRST, (last, first) -> last - 1)));
+    moving.forEach(it -> move(id, position, it, keys.get(SampleTable.key(it))));
     List<RowImage> rows = new ArrayList<>();
     changes.rows().forEach(image -> rows.add(place(id.origin(), changes, image)));
     return new CapturedChanges(
@@ -54,9 +63,12 @@ final class MoveReference {
         changes.complete());
   }
 
-  private void move(ChangeSetId id, long position, RowImage image) {
+  private static long number(RowImage image) {
+    return image.rowid().orElseThrow();
+  }
+
+  private void move(ChangeSetId id, long position, RowImage image, long key) {
     SampleTable table = SampleTable.of(image);
-    long key = given.merge(table, FIRST, (last, first) -> last - 1);
     places.put(new Inserted(id.origin(), SampleTable.key(image)), new Place(key, position));
     coverage.count(Event.MOVED_ROWS);
     if (table == SampleTable.THREAD && !image.tombstone()) {

@@ -8,6 +8,7 @@ import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -81,6 +82,15 @@ public record NodeConfig(
         otlp,
         options,
         notes);
+  }
+
+  /** This node's values of the options that must be equal on all nodes; one may change. */
+  public SharedOptions shared() {
+    return new SharedOptions(
+        replication.keys().reserve(),
+        replication.keys().except(),
+        replication.keepBoth(),
+        retained.conflictRows());
   }
 
   /** Whether this node votes without a database. */

@@ -14,6 +14,7 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
 
 import dev.marmot.node.trust.UrlSecrets;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.keys.KeyOwner;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,8 @@ import java.util.stream.Collectors;
 
 /** The options of a node: flags, variables, file keys and help all follow from them. Stateless. */
 public final class NodeOptions {
+  private static final String SHARED = " Changes once all nodes have the same value.";
+
   /** The option that names a configuration file. */
   public static final String CONFIG = "config";
 
@@ -264,25 +267,25 @@ public final class NodeOptions {
         "key-blocks",
         "on|all|off",
         "Give each node its own integer keys; default on. In a cluster from before 1.0, on covers only AUTOINCREMENT tables until a node starts with all.");
-    values(
-        spec,
-        "no-key-blocks",
-        "PATTERN,...",
-        "Tables whose keys are left to SQLite. Must match on all nodes.");
+    values(spec, "no-key-blocks", "PATTERN,...", "Tables whose keys are left to SQLite." + SHARED);
     value(
         spec,
         "key-reserve",
         "N",
         "Rows that one statement can insert within a key block; default "
+            + KeyLayout.DEFAULT_RESERVE
+            + ", and "
             + KeyOwner.LEAST_RESERVE
-            + ". Keys grow in proportion. Must match on all nodes.");
+            + " in a table whose keys exceed 1,000,000,000. A value that is set holds for all keys, which grow in proportion."
+            + SHARED);
     value(
         spec,
         "inserted-twice",
         "keep-last|keep-both",
         "Policy when two nodes choose one key in a table without key blocks. keep-last"
             + " (default) moves the earlier row to the conflict log; keep-both renumbers the"
-            + " later row. Must match on all nodes.");
+            + " later row."
+            + SHARED);
   }
 
   private static void locks(List<Option> spec) {
@@ -359,8 +362,9 @@ public final class NodeOptions {
         "N",
         "Conflict log capacity; default "
             + StoreOptions.DEFAULT_CONFLICT_ROWS
-            + ". Must match on all nodes. Beyond it, entries without a lost row are evicted"
-            + " first, then lost rows move to the conflict archive.");
+            + ". Beyond it, entries without a lost row are evicted first, then lost rows move to the"
+            + " conflict archive."
+            + SHARED);
     value(
         spec,
         "max-conflict-archive-mb",

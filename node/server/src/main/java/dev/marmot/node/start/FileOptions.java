@@ -8,6 +8,7 @@ import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.settings.ClusterSettings;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -34,16 +35,23 @@ final class FileOptions {
         : keyed;
   }
 
+  /** Those of a new cluster. */
+  static ClusterSettings firstSettings(NodeConfig config) {
+    return new ClusterSettings(0, founders(config), config.shared());
+  }
+
+  private static Set<Integer> founders(NodeConfig config) {
+    return config.raft().members().stream()
+        .map(member -> member.id().value())
+        .collect(Collectors.toSet());
+  }
+
   private static KeyOwner keyOwner(NodeConfig config) {
-    Set<Integer> members =
-        config.raft().members().stream()
-            .map(member -> member.id().value())
-            .collect(Collectors.toSet());
     ElectionConfig election = config.availability().election();
     return new KeyOwner(
         config.self().value(),
-        members,
-        config.replication().keys().reserve(),
+        founders(config),
+        config.replication().keys().reserve().orElse(KeyOwner.LEAST_RESERVE),
         election.onePrimary() && !election.standbyWrites(),
         config.replication().keys().except());
   }

@@ -75,6 +75,7 @@ final class StartFile implements AutoCloseable {
     }
     if (!known && !newcomer && !adopts) {
       MergePolicy.MERGE.saveAsFirst(holder);
+      FileOptions.firstSettings(config).saveAsFirst(holder);
     }
     SqliteReplicaStore store =
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);

@@ -1,11 +1,13 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
@@ -30,7 +32,7 @@ final class DifferingKeys implements AutoCloseable {
   DifferingKeys(Connection connection) throws SQLException {
     this.connection = connection;
     this.columns = ChangeLog.keyColumns(connection);
-    Statements.execute(connection, "CREATE TABLE " + TABLE + "(tbl," + columns + ")");
+    Statements.execute(connection, "CREATE TABLE " + TABLE + "(tbl," + columns + ",chosen)");
     Statements.execute(
         connection, "CREATE INDEX " + TABLE + "_key ON __marmot_differing(tbl," + columns + ")");
   }
@@ -59,6 +61,36 @@ final class DifferingKeys implements AutoCloseable {
     return key -> insert.bind(key).update();
   }
 
+  /**
+   * The same for a table that was rebuilt. Without its triggers, it has gone on after its largest
+   * key, in whatever node's block that is. Such rows may move, unless they are its first seeds.
+   */
+  TableComparison.Sink ofRebuilt(TableSchema table) throws SQLException {
+    TableComparison.Sink keys = of(table);
+    if (table.numbering() != TableSchema.Numbering.BLOCKS
+        || BlockTable.blockOf(connection, table.id()).filter(it -> !it.hasSeeds()).isEmpty()) {
+      return keys;
+    }
+    CastQuery chosen =
+        new CastQuery(
+            connection,
+            p ->
+                "INSERT INTO %s(tbl,k0,chosen) VALUES(%d,%s,1)"
+                    .formatted(TABLE, table.id(), p.at(1)));
+    inserts.add(chosen);
+    return new TableComparison.Sink() {
+      @Override
+      public void add(List<SqliteValue> key) throws SQLException {
+        keys.add(key);
+      }
+
+      @Override
+      public void appended(List<SqliteValue> key) throws SQLException {
+        chosen.bind(key).update();
+      }
+    };
+  }
+
   /** Names of the columns that hold the keys, as in the change log. */
   String columns() {
     return columns;
@@ -79,8 +111,13 @@ final class DifferingKeys implements AutoCloseable {
    *
    * @param captured keys that the log names behind this row are sent anyway, but for possible
    *     deletes
+   * @param former the same for keys that triggers have logged since the former state
    */
-  void log(long captured) throws SQLException {
+  void log(long captured, long former) throws SQLException {
+    Statements.execute(
+        connection,
+        "UPDATE %1$s SET chosen=NULL WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log AS l CROSS JOIN %1$s AS d WHERE l.seq>%2$d AND d.tbl=abs(l.tbl)%%%3$d AND d.k0=l.k0)"
+            .formatted(TABLE, former, HookSql.RESENT));
     Statements.execute(
         connection,
         "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s))"
@@ -94,8 +131,8 @@ final class DifferingKeys implements AutoCloseable {
     try (Query insert =
         new Query(
             connection,
-            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,tbl,%1$s FROM %2$s"
-                .formatted(columns, TABLE, HookSql.MARK))) {
+            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,iif(chosen,-tbl-%4$d,tbl),%1$s FROM %2$s"
+                .formatted(columns, TABLE, HookSql.MARK, HookSql.NUMBERED))) {
       StandbyTrigger.bypass(connection, insert::update);
     }
   }

@@ -224,8 +224,11 @@ final class Recognition implements AutoCloseable {
             was.connection(), was.table().schema(), now, is, options.maxRowBytes())) {
       MigratedTable table = same.identify(Optional.of(rows));
       RowMapping mapping = new RowMapping(was.table(), match.known(), match.after(), table, stored);
-      TableComparison.Sink keys = differing.of(is);
-      rows.differences(mapping, number == is.id() ? keys : late.filter(table.id(), rows, keys));
+      rows.differences(
+          mapping,
+          number == is.id()
+              ? differing.of(is)
+              : late.filter(table.id(), rows, differing.ofRebuilt(is)));
       tables.add(new Recognised.Table(table.id(), is, number, Rows.COMPARED));
       return table;
     }

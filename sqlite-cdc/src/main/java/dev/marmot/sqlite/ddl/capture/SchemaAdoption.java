@@ -74,7 +74,7 @@ final class SchemaAdoption {
       }
     }
     if (options.keeps(SchemaRule.DIFFERING_ROWS_ARE_SENT)) {
-      differing.log(Math.max(captured, file.formerSeq()));
+      differing.log(Math.max(captured, file.formerSeq()), file.formerSeq());
     }
     for (Recognised.Table table : file.tables()) {
       logUnknown(table, known, captured, ids);

@@ -132,10 +132,16 @@ final class TableComparison implements AutoCloseable {
     try (RowReader keysThen = new RowReader(then, keyOnly(before), Long.MAX_VALUE);
         RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
         Query all = new Query(now, keysNow.selectAll())) {
+      long largest =
+          before.keyKind() == TableSchema.KeyKind.ROWID_ALIAS
+              ? Statements.number(then, "SELECT max(rowid) FROM main." + Sql.quote(before.name()))
+              : Long.MAX_VALUE;
       all.forEach(
           row -> {
             List<SqliteValue> key = keysNow.read(row).key();
-            if (keysThen.find(key) == null) {
+            if (key.get(0) instanceof SqliteValue.Int number && number.value() > largest) {
+              keys.appended(key);
+            } else if (keysThen.find(key) == null) {
               keys.add(key);
             }
           });
@@ -170,6 +176,11 @@ final class TableComparison implements AutoCloseable {
   /** Takes the key of a row that differs. */
   interface Sink {
     void add(List<SqliteValue> key) throws SQLException;
+
+    /** The same for a new row above all former ones, whose key SQLite may have chosen. */
+    default void appended(List<SqliteValue> key) throws SQLException {
+      add(key);
+    }
   }
 
   private interface Pairs {

@@ -83,6 +83,8 @@ final class Batch {
         rowRules.apply(fire.changes(), entry.index(), slot++);
         if (fire.fence().hasPolicy()) {
           tx.merging().orElseThrow().changePolicy(fire.fence().getPolicy());
+        } else if (fire.fence().hasSettings()) {
+          tx.changeSettings(fire.fence().getSettings());
         }
         note(fire.changes());
         news.add(observer -> observer.fired(fire.fence(), entry.index()));

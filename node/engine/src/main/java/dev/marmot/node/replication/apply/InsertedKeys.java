@@ -21,6 +21,9 @@ final class InsertedKeys {
   private static final int ANY = 0;
   private static final int IN_FOREIGN_BLOCK = 1;
 
+  /** From format 4 on, in place of that: SQLite has chosen the key, so its row can be evicted. */
+  private static final int OVERRUN = 2;
+
   private record Place(int origin, long table, long kind) {}
 
   private final ApplyTransaction tx;
@@ -36,7 +39,7 @@ final class InsertedKeys {
   void add(ChangeSet changes) {
     TableShape shape = null;
     long table = 0;
-    long[] largest = {Long.MIN_VALUE, Long.MIN_VALUE};
+    long[] largest = new long[OVERRUN + 1];
     // Keys mostly ascend, so from the end few of them need the map.
     for (int i = changes.rows().size() - 1; i >= 0; i--) {
       RowImage image = changes.rows().get(i);
@@ -47,14 +50,19 @@ final class InsertedKeys {
           Arrays.fill(largest, Long.MIN_VALUE);
         }
         long key = image.rowid().getAsLong();
-        int last = image.ownership() == RowImage.KeyOwnership.FOREIGN ? IN_FOREIGN_BLOCK : ANY;
-        for (int kind = ANY; kind <= last; kind++) {
-          if (key > largest[kind]) {
-            largest[kind] = key;
-            unwritten.merge(new Place(changes.origin(), table, kind), key, Math::max);
-          }
+        raise(largest, changes.origin(), table, ANY, key);
+        if (image.ownership() == RowImage.KeyOwnership.FOREIGN) {
+          int kind = image.movable() && changes.undoable() ? OVERRUN : IN_FOREIGN_BLOCK;
+          raise(largest, changes.origin(), table, kind, key);
         }
       }
+    }
+  }
+
+  private void raise(long[] largest, int origin, long table, int kind, long key) {
+    if (key > largest[kind]) {
+      largest[kind] = key;
+      unwritten.merge(new Place(origin, table, kind), key, Math::max);
     }
   }
 
@@ -63,13 +71,33 @@ final class InsertedKeys {
    * concurrent.
    */
   boolean mayCollide(int origin, RowImage image) {
-    long kind = image.ownership() == RowImage.KeyOwnership.OWN ? IN_FOREIGN_BLOCK : ANY;
+    return reaches(
+        origin, image, image.ownership() == RowImage.KeyOwnership.OWN ? IN_FOREIGN_BLOCK : ANY);
+  }
+
+  /** Whether another node's row under the key can only be one that has overrun its block. */
+  boolean mayEvict(int origin, RowImage image) {
+    return image.ownership() == RowImage.KeyOwnership.OWN
+        && reaches(origin, image, OVERRUN)
+        && !reaches(origin, image, IN_FOREIGN_BLOCK);
+  }
+
+  private boolean reaches(int origin, RowImage image, int kind) {
     long table = NameIds.table(image.shape());
     return tx.state().minEpoch().keySet().stream()
         .anyMatch(
             other ->
                 other != origin
                     && largest(new Place(other, table, kind)) >= image.rowid().orElseThrow());
+  }
+
+  /** Of all nodes, in the table of an image. */
+  long largest(RowImage image) {
+    long table = NameIds.table(image.shape());
+    return tx.state().minEpoch().keySet().stream()
+        .mapToLong(origin -> largest(new Place(origin, table, ANY)))
+        .max()
+        .orElse(0);
   }
 
   private long largest(Place place) {

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ final class InstallMerging {
   private final MergeTarget target;
   private final WriterWindow writers;
   private final ForeignKeyRepair.Cause cause;
-  private final long covered;
+  private final LastApplied own;
   private final EarlierVersions earlier;
   private final List<Kept> kept = new ArrayList<>();
   private final List<RowImage> parents = new ArrayList<>();
@@ -38,20 +39,20 @@ final class InstallMerging {
 
   /**
    * @param writers the writer window of the snapshot
-   * @param covered newest change log row of this node's change sets in the snapshot
+   * @param own the newest change set of this file in the snapshot
    */
   InstallMerging(
       InstallTransaction install,
       ApplyTransaction tx,
       WriterWindow writers,
       ForeignKeyRepair.Cause cause,
-      long covered) {
+      LastApplied own) {
     this.install = install;
     this.tx = tx;
     this.target = tx.merging().orElseThrow();
     this.writers = writers;
     this.cause = cause;
-    this.covered = covered;
+    this.own = own;
     this.earlier = new EarlierVersions(tx, writers, cause);
   }
 
@@ -67,8 +68,10 @@ final class InstallMerging {
     }
     ReplicaRow row = tx.row(install.local(key));
     Optional<RowImage> seen =
-        target.keeps(MergeRule.INSTALL_REBASES) ? target.seenAfter(row, covered) : Optional.empty();
-    target.ownApplied(covered);
+        target.keeps(MergeRule.INSTALL_REBASES)
+            ? target.seenAfter(row, own.maxSeq())
+            : Optional.empty();
+    target.ownApplied(own.maxSeq(), own.newest().seq());
     PendingRebase.Local local = PendingRebase.Local.of(target, row, seen);
     boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {

@@ -5,9 +5,13 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.KeyReference.NewKeys;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowMove;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -42,13 +46,13 @@ final class InstallRules {
       tx.trimChangeLog(last.maxSeq());
     }
     if (rules.keep(Rule.INSTALL_MOVES)) {
-      tx.follow(tx.movesSince(self, mine.file(), mine.position()), last.maxSeq());
+      tx.follow(moves(mine), last.maxSeq());
     }
-    long covered = last.file() == mine.file() ? last.maxSeq() : 0;
+    LastApplied own = last.file() == mine.file() ? last : LastApplied.NONE;
     ForeignKeyRepair.Cause cause =
         new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
     Optional<InstallMerging> merging =
-        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, covered));
+        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, own));
     for (PendingKey key : tx.pending()) {
       if (merging.isPresent()) {
         merging.get().pending(key, () -> keepLocal(key, mine, theirs));
@@ -64,6 +68,18 @@ final class InstallRules {
     tx.uniteConflicts();
     merging.ifPresent(InstallMerging::after);
     tx.position(theirs.term(), theirs.position());
+  }
+
+  /** Under a key that both name, this file has its own row. */
+  private List<RowMove> moves(ReplicaState mine) {
+    List<RowMove> moves = new ArrayList<>(tx.movesSince(self, mine.file(), mine.position()));
+    if (rules.keep(Rule.INSTALL_EVICTS)) {
+      NewKeys own = RowidRules.newKeys(moves);
+      tx.evictionsSince(self, mine.position()).stream()
+          .filter(it -> own.of(it.table(), it.from()).isEmpty())
+          .forEach(moves::add);
+    }
+    return moves;
   }
 
   /**

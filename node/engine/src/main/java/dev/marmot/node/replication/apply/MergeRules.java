@@ -137,6 +137,7 @@ final class MergeRules {
     List<Integer> moved = references.computeIfAbsent(sent.table(), table -> references(row));
     boolean moves =
         !moved.isEmpty()
+            && sent.edit().hasBeforeImage()
             && sent.edit().former().stream().anyMatch(former -> moved.contains(former.column()));
     if (moves && !applying.own() && !sent.isRepair()) {
       window
@@ -146,7 +147,7 @@ final class MergeRules {
               applying.position(),
               applying.changes().file());
     }
-    if (sent.edit().kind() == Edit.Kind.WHOLE
+    if (sent.edit().isWhole()
         && !moved.isEmpty()
         && target.keeps(MergeRule.WHOLE_MOVES_ARE_CHECKED)) {
       moves = row.stored().filter(it -> differ(it, sent, moved)).isPresent();
@@ -167,7 +168,7 @@ final class MergeRules {
     if (ordered != null && !ordered.tombstone()) {
       earlier.add(ordered);
     }
-    if (sent.edit().isPatch()) {
+    if (sent.edit().hasBeforeImage()) {
       earlier.add(sent);
     } else if (sent.inserted() && row.stored().isEmpty()) {
       earlier.add(sent.keyOnly());

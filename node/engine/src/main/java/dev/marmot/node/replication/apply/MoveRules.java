@@ -51,7 +51,6 @@ final class MoveRules {
               row.to().rowid().orElseThrow(),
               position);
       tx.move(move);
-      tx.move(RowidRules.newest(move));
       moves.add(move);
       if (!from.shape().rowidKey() && !from.tombstone() && rules.keep(Rule.NEW_KEYS_ARE_TOLD)) {
         tell(row, changes, position);
@@ -107,7 +106,7 @@ final class MoveRules {
   }
 
   /** What the order log has under a key that is not pending any more. */
-  private void comeBack(RowImage image) {
+  void comeBack(RowImage image) {
     ReplicaRow row = tx.row(image);
     WriterEntry writer = window.lastWriter(image.keyHash());
     int origin = writer == null ? 0 : writer.origin();

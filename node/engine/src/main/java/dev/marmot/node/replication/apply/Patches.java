@@ -16,6 +16,7 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
@@ -86,7 +87,8 @@ final class Patches {
     if (!sent.edit().isPatch() || !concurrent || (!pending && !isReadable(row))) {
       return new Resolved(Effect.AS_SENT, sent, row, concurrent, null, local);
     }
-    Optional<RowImage> ordered = ordered(row, pending);
+    Optional<RowImage> ordered =
+        ordered(row, pending).or(() -> pending ? estimate(row) : Optional.empty());
     if (ordered.isEmpty()) {
       return new Resolved(Effect.UNKNOWN, sent, null, true, null, local);
     }
@@ -176,7 +178,7 @@ final class Patches {
     boolean teaches =
         exact
             && !applying.own()
-            && sent.edit().isPatch()
+            && sent.edit().hasBeforeImage()
             && !sent.tombstone()
             && target.keeps(MergeRule.PATCHES_TEACH);
     if (seen.isEmpty() && teaches && target.isUntouched(row) && !mayFollowDisplaced(row)) {
@@ -214,6 +216,28 @@ final class Patches {
     return unknown || !isReadable(row)
         ? Optional.empty()
         : Optional.of(row.stored().orElse(row.image().keyOnly()));
+  }
+
+  /**
+   * The ordered row as far as its counters are known. In other columns the pending writes are going
+   * to replace its values, and the patch's former values keep it from logging a conflict with them.
+   */
+  private Optional<RowImage> estimate(ReplicaRow row) {
+    if (!target.isUntouched(row) || !target.keeps(MergeRule.ORDERED_COUNTERS_ARE_KNOWN)) {
+      return Optional.empty();
+    }
+    RowImage patch = row.image();
+    return target
+        .withoutIncrements(row)
+        .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
+        .map(
+            it -> {
+              List<SqliteValue> values = new ArrayList<>(it.values());
+              patch.edit().former().stream()
+                  .filter(former -> !former.counter())
+                  .forEach(former -> values.set(former.column(), former.value()));
+              return it.with(values);
+            });
   }
 
   private RowImage merge(RowImage ordered, RowImage patch) {

@@ -59,9 +59,20 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       seen = remembered || !resolved.concurrent() ? resolved.sent().content() : null;
     } else if (seen != null && resolved.effect() != Patches.Effect.DROPPED) {
       seen = RowPatches.apply(seen, resolved.sent());
+    } else if (resolved.effect() == Patches.Effect.MERGED && resolved.sent().edit().isWhole()) {
+      seen = basedOnWhole(row).orElse(null);
     }
     row.skip();
     keep(row, seen, seen == null || target.mayInsert(row, true));
+  }
+
+  /** The local row is based on the version that was sent whole, but its counters may have moved. */
+  private Optional<RowImage> basedOnWhole(ReplicaRow row) {
+    RowImage sent = row.image();
+    return target
+        .withoutIncrements(row)
+        .filter(local -> fits(local, sent))
+        .flatMap(local -> target.groups(row).map(it -> it.revert(sent, local, it.counters())));
   }
 
   /** Another node's row is ordered. */

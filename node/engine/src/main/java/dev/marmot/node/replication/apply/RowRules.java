@@ -70,6 +70,7 @@ public final class RowRules {
    * @param keepsAside whether rows may be hidden or skipped here
    */
   void echo(ChangeSet changes, long position, int slot, boolean keepsAside) {
+    new MoveTargets(tx, inserted, rules, changes).closeEntered();
     inserted.add(changes);
     changes.rows().forEach(image -> tx.keyUsed(image, true));
     forgetSeenMoves(changes);
@@ -77,7 +78,7 @@ public final class RowRules {
       changes.rows().forEach(image -> forget(tx.row(image.keyOnly())));
     }
     addWriters(changes, changes.rows(), position, slot);
-    tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
+    tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
   }
 
   /** An origin names the rows that moved up to its base as all do. */
@@ -133,11 +134,14 @@ public final class RowRules {
     inserted.add(captured);
     new MoveRules(tx, window, rules).apply(placed.moved(), captured, own, position);
     ChangeSet changes = placed.changes();
+    Applying applying = new Applying(changes, own, position);
+    if (!placed.evicted().isEmpty()) {
+      new Evictions(tx, window, rules, applying, covered).apply(placed.evicted());
+    }
     if (!own) {
       tx.expect(changes.rows());
     }
     Collisions collisions = new Collisions(tx, window, rules, changes, own, position);
-    Applying applying = new Applying(changes, own, position);
     MergeRules merging = MergeRules.of(tx, window, rules, applying, self);
     Pass pass = new Pass(applying, collisions, merging);
     Optional<UneditedRows> unedited =
@@ -146,7 +150,7 @@ public final class RowRules {
             .map(target -> new UneditedRows(tx, target, changes));
     changes.rows().forEach(image -> compare(image, pass));
     if (own) {
-      tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
+      tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
     }
     removeOrphans(pass);
     addWriters(changes, pass.effective, position, slot);
@@ -159,7 +163,7 @@ public final class RowRules {
       return placed;
     }
     removed.addAll(merging.finish(collisions.left()));
-    return new Placed(changes.with(pass.ordered), placed.moved());
+    return new Placed(changes.with(pass.ordered), placed.moved(), placed.evicted());
   }
 
   /** A change set on its way through the passes. */

@@ -5,10 +5,12 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
+import dev.marmot.sqlite.KeyReference.NewKeys;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +25,6 @@ import java.util.TreeMap;
  * applier thread.
  */
 public final class RowidRules {
-  /** No node has this id: its move is the newest of a table. */
-  private static final int NOBODY = 0;
-
   private final ApplyTransaction tx;
   private final WriterWindow window;
   private final ProtocolRules rules;
@@ -48,22 +47,28 @@ public final class RowidRules {
    *
    * @param moved the rows that it moves: none in nearly all change sets. One of its origin's own
    *     that has any changes that file, too
+   * @param evicted tombstones of the ordered rows that make way for its rows
    */
-  public record Placed(ChangeSet changes, List<Moved> moved) {
+  public record Placed(ChangeSet changes, List<Moved> moved, List<Moved> evicted) {
     public Placed {
       moved = List.copyOf(moved);
+      evicted = List.copyOf(evicted);
+    }
+
+    public Placed(ChangeSet changes, List<Moved> moved) {
+      this(changes, moved, List.of());
     }
   }
 
   /** A row as its origin inserted it, and where it belongs. Immutable. */
   public record Moved(RowImage from, RowImage to) {}
 
-  /** Finds it out; writes nothing. */
+  /** Finds it out; writes nothing but which new keys are given. */
   public Placed place(ChangeSet changes) {
     Places places = new Places(changes);
-    changes.rows().forEach(places::move);
+    places.decide();
     if (places.moving.isEmpty() && !tx.remembersMoves(changes.origin())) {
-      return new Placed(changes, List.of());
+      return new Placed(changes, List.of(), places.evicted);
     }
     List<Moved> moved = new ArrayList<>();
     List<RowImage> rows = new ArrayList<>(changes.rows().size());
@@ -75,12 +80,47 @@ public final class RowidRules {
       }
       rows.add(there);
     }
-    return new Placed(changes.with(rows), moved);
+    return new Placed(changes.with(rows), moved, places.evicted);
   }
 
-  /** What is remembered of the keys that were given: the next row of the table gets another. */
-  static RowMove newest(RowMove move) {
-    return new RowMove(NOBODY, 0, move.table(), 0, move.to(), move.position());
+  static NewKeys newKeys(List<RowMove> moves) {
+    Map<String, Map<Long, Long>> keys = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    moves.forEach(
+        it -> keys.computeIfAbsent(it.table(), name -> new HashMap<>()).put(it.from(), it.to()));
+    return (table, key) -> lookUp(keys, table, key);
+  }
+
+  private static OptionalLong lookUp(Map<String, Map<Long, Long>> keys, String table, long key) {
+    Long now = keys.getOrDefault(table, Map.of()).get(key);
+    return now == null ? OptionalLong.empty() : OptionalLong.of(now);
+  }
+
+  /**
+   * An image after rows have got new keys.
+   *
+   * @param referenced the new keys of the rows that it references
+   * @param own that of its own row
+   */
+  static RowImage follow(
+      ApplyTransaction tx, ProtocolRules rules, RowImage image, NewKeys referenced, NewKeys own) {
+    List<KeyReference> references =
+        rules.keep(Rule.REFERENCES_FOLLOW) ? tx.references(image) : List.of();
+    RowImage there =
+        references.isEmpty()
+            ? image
+            : image.converted(values -> KeyReference.follow(values, references, referenced));
+    List<SqliteValue> followed =
+        rules.keep(Rule.KEYS_FOLLOW)
+            ? KeyReference.followInKey(image.key(), references, referenced)
+            : image.key();
+    if (!followed.equals(image.key())) {
+      return tx.under(there, followed);
+    }
+    OptionalLong key =
+        image.rowid().isPresent()
+            ? own.of(image.table(), image.rowid().getAsLong())
+            : OptionalLong.empty();
+    return key.isPresent() ? tx.under(there, key.getAsLong()) : there;
   }
 
   /** Where the rows are that one change set names. */
@@ -91,26 +131,57 @@ public final class RowidRules {
     private final Map<String, Map<Long, Long>> moving =
         new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-    private final Map<String, Long> last = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private final List<Moved> evicted = new ArrayList<>();
+
+    /** Whether {@link #place} has met the key of an evicted row. */
+    private boolean followsEviction;
 
     private Places(ChangeSet changes) {
       this.changes = changes;
     }
 
-    /** Gives a row that was inserted another key, if somebody else has written under its own. */
-    private void move(RowImage image) {
-      OptionalLong key = image.movable() ? image.rowid() : OptionalLong.empty();
-      if (key.isEmpty()
-          || newKey(image.table(), key.getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW).isPresent()
-          || !window.isUnseen(changes, image, rules)
-          || staysBeyondWindow(image)
-          || !rules.keep(Rule.INSERTED_ROWS_MOVE)) {
-        return;
+    /** Finds the keys under which somebody else has written, and gives out new ones. */
+    private void decide() {
+      Map<String, List<RowImage>> colliding = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+      for (RowImage image : changes.rows()) {
+        if (collides(image)) {
+          colliding.computeIfAbsent(image.table(), table -> new ArrayList<>()).add(image);
+        }
       }
-      String table = image.table();
-      long next = FreeKeys.next(last(table), key.getAsLong());
-      last.put(table, next);
-      moving.computeIfAbsent(table, unused -> new HashMap<>()).put(key.getAsLong(), next);
+      MoveTargets targets = new MoveTargets(tx, inserted, rules, changes);
+      targets.closeEntered();
+      for (List<RowImage> rows : colliding.values()) {
+        if (changes.undoable()) {
+          rows.sort(Comparator.comparingLong(it -> it.rowid().orElseThrow()));
+        }
+        long[] keys = targets.of(rows);
+        for (int i = 0; i < keys.length; i++) {
+          RowImage row = rows.get(i);
+          if (evicts(row)) {
+            evicted.add(new Moved(row.keyOnly(), tx.under(row.keyOnly(), keys[i])));
+          } else {
+            moving
+                .computeIfAbsent(row.table(), table -> new HashMap<>())
+                .put(row.rowid().orElseThrow(), keys[i]);
+          }
+        }
+      }
+    }
+
+    private boolean collides(RowImage image) {
+      OptionalLong key = image.movable() ? image.rowid() : OptionalLong.empty();
+      return key.isPresent()
+          && moved(image.table(), key.getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW).isEmpty()
+          && window.isUnseen(changes, image, rules)
+          && !staysBeyondWindow(image)
+          && rules.keep(Rule.INSERTED_ROWS_MOVE);
+    }
+
+    /** A row that is gone again needs no key. */
+    private boolean evicts(RowImage image) {
+      return !image.tombstone()
+          && inserted.mayEvict(changes.origin(), image)
+          && rules.keep(Rule.OWNERS_KEEP_THEIR_KEYS);
     }
 
     private boolean staysBeyondWindow(RowImage image) {
@@ -118,14 +189,8 @@ public final class RowidRules {
           && rules.keep(Rule.FORGOTTEN_ROWS_STAY)
           && window.forgotten(changes, image).isPresent()
           && !(rules.keep(Rule.INSERTS_ARE_REMEMBERED)
-              && inserted.mayCollide(changes.origin(), image));
-    }
-
-    private OptionalLong last(String table) {
-      Long here = last.get(table);
-      return here != null
-          ? OptionalLong.of(here)
-          : tx.moveOf(NOBODY, table, 0).stream().mapToLong(RowMove::to).findFirst();
+              && (inserted.mayCollide(changes.origin(), image)
+                  || inserted.mayEvict(changes.origin(), image)));
     }
 
     private boolean moves(RowImage image) {
@@ -135,39 +200,40 @@ public final class RowidRules {
     }
 
     private RowImage place(RowImage image) {
-      List<KeyReference> references =
-          rules.keep(Rule.REFERENCES_FOLLOW) ? tx.references(image) : List.of();
+      followsEviction = false;
       RowImage there =
-          references.isEmpty()
-              ? image
-              : image.converted(
-                  values -> KeyReference.follow(values, references, this::referenced));
-      List<SqliteValue> followed =
-          rules.keep(Rule.KEYS_FOLLOW)
-              ? KeyReference.followInKey(image.key(), references, this::referenced)
-              : image.key();
-      if (!followed.equals(image.key())) {
-        return tx.under(there, followed);
-      }
-      OptionalLong key =
-          image.rowid().isPresent()
-              ? newKey(image.table(), image.rowid().getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW)
-              : OptionalLong.empty();
-      return key.isPresent() ? tx.under(there, key.getAsLong()) : there;
+          follow(
+              tx,
+              rules,
+              image,
+              (table, key) -> newKey(table, key, Rule.REFERENCES_FOLLOW),
+              (table, key) -> newKey(table, key, Rule.CHANGES_FOLLOW_THE_ROW));
+      // The writer window has the earlier writes of that row under its old key.
+      return followsEviction && there.edit().isPatch() ? there.unseeing() : there;
     }
 
-    private OptionalLong referenced(String table, long key) {
-      return newKey(table, key, Rule.REFERENCES_FOLLOW);
+    private OptionalLong newKey(String table, long key, Rule rule) {
+      OptionalLong moved = moved(table, key, rule);
+      if (moved.isPresent() || !rules.keep(Rule.CHANGES_FOLLOW_EVICTIONS)) {
+        return moved;
+      }
+      OptionalLong evictedTo =
+          tx.moveOf(RowMove.EVICTED, table, key).stream()
+              .filter(move -> move.position() > changes.base() && move.file() != changes.origin())
+              .mapToLong(RowMove::to)
+              .findFirst();
+      followsEviction |= evictedTo.isPresent();
+      return evictedTo;
     }
 
     /**
      * The key of a row that its origin names by an old one: it moves now, or has moved since the
      * origin captured.
      */
-    private OptionalLong newKey(String table, long key, Rule rule) {
-      Long now = moving.getOrDefault(table, Map.of()).get(key);
-      return now != null
-          ? OptionalLong.of(now)
+    private OptionalLong moved(String table, long key, Rule rule) {
+      OptionalLong now = lookUp(moving, table, key);
+      return now.isPresent()
+          ? now
           : tx.moveOf(changes.origin(), table, key).stream()
               .filter(move -> move.position() > changes.base() && rules.keep(rule))
               .mapToLong(RowMove::to)

@@ -59,7 +59,7 @@ public record ChangeSet(
             .map(
                 row ->
                     row.keyOnly()
-                        .numbered(false, row.ownership())
+                        .numbered(row.movable(), row.ownership())
                         .edited(row.edit().withoutValues(), false))
             .toList());
   }

@@ -45,6 +45,9 @@ public final class EntryBuilder {
 
   /** The lowest format that has the item's fields: a node that does not know it stops there. */
   private static int format(OrderItem item) {
+    if (item.getRecord().getFence().hasSettings()) {
+      return WireFeature.SETTINGS.format();
+    }
     if (item.getRecord().getUndoable()) {
       return WireFeature.UNDO.format();
     }

@@ -172,6 +172,16 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     USED_KEYS_ARE_SKIPPED,
     /** What references a row that loses its supplied key to another goes to the conflict log. */
     ORPHANS_LEAVE,
+    /** A row in its origin's block keeps its key: an earlier one that has overrun moves. */
+    OWNERS_KEEP_THEIR_KEYS,
+    /** The ordered rows that hold the key of such a row follow it. */
+    ORDERED_REFERENCES_FOLLOW,
+    /** So does what other nodes have captured before they knew of it. */
+    CHANGES_FOLLOW_EVICTIONS,
+    /** The same for what is pending on a node that learns of it by a snapshot. */
+    INSTALL_EVICTS,
+    /** Rows that move keep their order. */
+    MOVED_ROWS_ASCEND,
     /** Beyond the writer window a row keeps its key unless another node can have taken it. */
     FORGOTTEN_ROWS_STAY,
     /** And it moves if one can. */

@@ -115,7 +115,9 @@ public final class Origin {
     this.outlines = chunks.outlines();
     this.flight = new Flight(options, rules, outlines);
     store.sendDocumentsIf(() -> options.allowed().test(WireFeature.DOCUMENTS));
-    store.sendEditsIf(() -> options.allowed().test(WireFeature.MERGING));
+    store.sendEditsIf(
+        () -> options.allowed().test(WireFeature.MERGING),
+        () -> options.allowed().test(WireFeature.INCREMENTS));
     this.recordSender = new RecordSender(proposals, rules);
   }
 

@@ -14,6 +14,8 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -69,6 +72,7 @@ final class SqliteServer implements Interrupted.Listener {
     this.random = random;
     this.log = log;
     KeyPolicy.setForAll(file);
+    new ClusterSettings(0, Set.of(1, 2, 3), SharedOptions.DEFAULT).saveAsFirst(file);
     String counters =
         Workload.COUNTER_COLUMNS.stream()
             .map(it -> "counter " + it)
@@ -215,14 +219,15 @@ final class SqliteServer implements Interrupted.Listener {
       return; // a standby sends nothing
     }
     for (RowImage row : changes.rows()) {
-      if (!row.tombstone() && !row.resent() && !row.edit().isPatch()) {
+      if (!row.tombstone() && !row.resent() && !row.edit().hasBeforeImage()) {
         applications
             .round()
             .sentWhole(id, row, row.inserted() || row.edit().kind() == Edit.Kind.INSERT);
       }
     }
     log.count(
-        "rows sent as patches", changes.rows().stream().filter(it -> it.edit().isPatch()).count());
+        "rows sent as patches",
+        changes.rows().stream().filter(it -> it.edit().hasBeforeImage()).count());
     log.count("parts of large transactions", changes.complete() ? 0 : 1);
   }
 

@@ -13,11 +13,12 @@ import java.util.stream.Stream;
  * limited to the rows and circumstances that cause it. Delete a constant when its fault is fixed.
  */
 public enum KnownFault {
-  /** Without its before-image, an update overwrites other nodes' columns and increments. */
+  /** Without its before-image, an update overwrites other nodes' columns. */
   STATED_FALLBACK {
     @Override
     boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER)
+      return (finding.is(Kind.OVERWRITTEN_VALUE)
+              || (finding.is(Kind.WRONG_COUNTER) && round.losesIncrements(finding.table())))
           && round.writers(finding.row()).count() > 1
           && round
               .writers(finding.row())
@@ -119,11 +120,11 @@ public enum KnownFault {
     }
   },
 
-  /** Until its triggers are back, a rebuilt table takes other nodes' keys, and deleted rows'. */
+  /** Until its triggers are back, a rebuilt table takes other nodes' keys. */
   REBUILT_TABLE_LEAVES_ITS_BLOCK {
     @Override
     boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.CHANGED_KEY, Kind.REMOVED_ROW)
+      return finding.is(Kind.CHANGED_KEY)
           && round.did(Action.INSERT, finding.row())
           && round.commits.stream()
               .anyMatch(
@@ -140,21 +141,6 @@ public enum KnownFault {
       return Set.of("label", "link").contains(finding.table())
           && finding.is(Kind.EXTRA_ROW, Kind.WRONG_VALUE)
           && isPair(finding, round, Action.CHANGE_KEY);
-    }
-  },
-
-  /**
-   * A statement of more than four rows takes other nodes' keys, so rows are renumbered. Until then
-   * they hide a part of the other node's insert, which statements on all its rows then miss.
-   */
-  BULK_INSERT_LEAVES_ITS_BLOCK {
-    @Override
-    boolean explains(Finding finding, Round round) {
-
-      return round.did(Action.BULK_INSERT, finding.row())
-          && (finding.is(Kind.CHANGED_KEY)
-              || (round.wasTorn(finding.table(), finding.row())
-                  && finding.is(Kind.TORN_TRANSACTION, Kind.WRONG_VALUE, Kind.EXTRA_ROW)));
     }
   };
 

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -165,6 +166,11 @@ public final class Round {
         || commits.stream()
             .flatMap(it -> it.altered().stream())
             .anyMatch(it -> anyRow || it.equals(update.table()));
+  }
+
+  /** Whether the manual allows that: there was a single writer, or the table was altered. */
+  boolean losesIncrements(String table) {
+    return hasPrimary() || commits.stream().anyMatch(it -> it.altered().equals(Optional.of(table)));
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */

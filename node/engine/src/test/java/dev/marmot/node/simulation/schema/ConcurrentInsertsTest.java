@@ -32,7 +32,13 @@ final class ConcurrentInsertsTest {
 
   /** The seed that is tried first for each rule. */
   private static final Map<Rule, Long> KNOWN =
-      Map.of(Rule.FORGOTTEN_ROWS_STAY, 8L, Rule.INSERTS_ARE_REMEMBERED, 35L);
+      Map.of(
+          Rule.FORGOTTEN_ROWS_STAY,
+          2L,
+          Rule.INSERTS_ARE_REMEMBERED,
+          3L,
+          Rule.CHANGES_FOLLOW_EVICTIONS,
+          11L);
 
   @TempDir Path directory;
 
@@ -57,10 +63,15 @@ final class ConcurrentInsertsTest {
         .isEqualTo(run(1065, Set.of(), new TreeMap<>()));
   }
 
-  /** Two are left out in {@link KeyBlocksTest}. */
+  /** Some are left out in {@link KeyBlocksTest}. */
   static Stream<Rule> rules() {
-    return Rule.ofKeyBlocks().stream()
-        .filter(rule -> rule != Rule.USED_KEYS_ARE_SKIPPED && rule != Rule.ORPHANS_LEAVE);
+    Set<Rule> scripted =
+        Set.of(
+            Rule.USED_KEYS_ARE_SKIPPED,
+            Rule.ORPHANS_LEAVE,
+            Rule.INSTALL_EVICTS,
+            Rule.MOVED_ROWS_ASCEND);
+    return Rule.ofKeyBlocks().stream().filter(rule -> !scripted.contains(rule));
   }
 
   @ParameterizedTest

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
-import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -14,9 +13,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -25,12 +26,14 @@ import java.util.TreeSet;
 
 /**
  * Three nodes on SQLite files on which a {@link Shop} inserts, while Marmot runs, is killed, is
- * stopped, is cut off or waits for its first start. With odd seeds statements overrun their blocks
- * and tables are rebuilt; with even ones every row must keep its key. Confined to the test's
- * thread.
+ * stopped, is cut off or waits for its first start. With odd seeds blocks are small, statements
+ * overrun them and tables are rebuilt. Every row that is in its node's block must keep its key.
+ * Confined to the test's thread.
  */
 final class KeysTrial implements AutoCloseable {
   private static final int STEPS = 260;
+  private static final int RESERVE = 4;
+  private static final int MOST_ROWS = 20;
   private static final int CALM_ROUNDS = 400;
 
   private final Random random;
@@ -40,6 +43,7 @@ final class KeysTrial implements AutoCloseable {
   private final SharedLogs logs = new SharedLogs();
   private final List<MigratingNode> nodes = new ArrayList<>();
   private final List<Connection> files = new ArrayList<>();
+  private final Map<String, Integer> writers = new HashMap<>();
   private int cutOff = -1;
   private long now;
 
@@ -66,7 +70,10 @@ final class KeysTrial implements AutoCloseable {
                   idle)
               .withoutPowerLosses()
               .without(leftOut)
-              .withKeyBlocks(TablePatterns.of(List.of(Shop.LOCAL)), window)
+              .withKeyBlocks(
+                  TablePatterns.of(List.of(Shop.LOCAL)),
+                  window,
+                  overruns ? OptionalInt.of(RESERVE) : OptionalInt.empty())
               .merging(seed % 4 >= 2));
     }
   }
@@ -82,7 +89,7 @@ final class KeysTrial implements AutoCloseable {
   void run() throws SQLException {
     nodes.forEach(MigratingNode::start);
     for (int i = random.nextInt(6); i > 0; i--) {
-      shop.write(files.get(i % 3), overruns ? 12 : KeyOwner.LEAST_RESERVE);
+      write(i % 3);
     }
     for (int i = 0; i < STEPS; i++) {
       now += 50;
@@ -98,7 +105,7 @@ final class KeysTrial implements AutoCloseable {
     int choice = random.nextInt(100);
     if (choice < 18) {
       count(node.isUp() ? "writes" : "writes without Marmot");
-      shop.write(files.get(at), overruns ? 12 : KeyOwner.LEAST_RESERVE);
+      write(at);
     } else if (!node.isUp()) {
       if (choice < 30) {
         node.start();
@@ -112,12 +119,22 @@ final class KeysTrial implements AutoCloseable {
     } else if (choice < 26 && overruns && at == 0) {
       count("rebuilds");
       shop.rebuild(files.get(at));
+      noteWriter(at);
       node.store().captureSchemaChange();
     } else if (at != cutOff) {
       replicate(node, choice);
     } else if (choice < 50) {
       node.send(now);
     }
+  }
+
+  private void write(int at) throws SQLException {
+    shop.write(files.get(at), MOST_ROWS);
+    noteWriter(at);
+  }
+
+  private void noteWriter(int at) {
+    shop.told.keySet().forEach(name -> writers.putIfAbsent(name, at));
   }
 
   private void replicate(MigratingNode node, int choice) throws SQLException {
@@ -150,6 +167,18 @@ final class KeysTrial implements AutoCloseable {
       now += 1_000;
       node(id).send(now);
       logs.commitAll(random);
+    }
+  }
+
+  /** Replicates between some nodes that are up. */
+  void rest(int... ids) {
+    for (int round = 0; round < 12; round++) {
+      for (int id : ids) {
+        now += 1_000;
+        node(id).send(now);
+        logs.commitAll(random);
+        node(id).catchUp();
+      }
     }
   }
 
@@ -213,9 +242,14 @@ final class KeysTrial implements AutoCloseable {
     shop.told.forEach(
         (name, told) -> {
           boolean kept = Objects.equals(keys.get(name), told.key());
-          assertThat(kept || overruns).as("%s keeps the key %d", name, told.key()).isTrue();
+          boolean overran = overruns && (told.key() - 1) / (3 * RESERVE) % 3 != writer(name);
+          assertThat(kept || overran).as("%s keeps the key %d", name, told.key()).isTrue();
           count(kept ? "rows keep their key" : "rows are renumbered");
         });
+  }
+
+  private int writer(String row) {
+    return Objects.requireNonNull(writers.get(row));
   }
 
   private void count(String event) {

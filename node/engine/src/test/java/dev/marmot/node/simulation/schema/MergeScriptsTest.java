@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -116,7 +117,14 @@ final class MergeScriptsTest {
       cluster.rest();
       var unused = cluster.converged(TABLES);
       if (script.contains("feed")) {
-        cluster.checkFeed(TABLES);
+        Path restored = cluster.checkFeed(TABLES);
+        try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + restored)) {
+          for (String line : script) {
+            if (line.startsWith("restored ")) {
+              check(file, line.split(" ", 3)[2]);
+            }
+          }
+        }
       }
     } finally {
       if (donation != null) {
@@ -128,7 +136,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "blocks", "format" -> cluster.rest();
+      case "rest", "feed", "restored", "blocks", "format" -> cluster.rest();
       case "stall" -> cluster.logs.stall();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {

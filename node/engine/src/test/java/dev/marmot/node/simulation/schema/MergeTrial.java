@@ -277,11 +277,16 @@ final class MergeTrial {
           exempt ? "rows exempt from the oracle" : "rows compared with the oracle",
           1,
           Integer::sum);
-      if (!exempt) {
+      if (!exempt && oracle.onlyCounted.contains(key)) {
+        assertThat(rows.getOrDefault(key, Map.of()).get("n"))
+            .as("the counter of %s as on one server", key)
+            .isEqualTo(oracle.rows().getOrDefault(key, Map.of()).get("n"));
+      } else if (!exempt) {
         assertThat(rows.get(key)).as("%s as on one server", key).isEqualTo(oracle.rows().get(key));
       }
     }
     oracle.exempt.clear();
+    oracle.onlyCounted.clear();
     contested.clear();
     oracle.rows().clear();
     rows.forEach((key, row) -> oracle.rows().put(key, new TreeMap<>(row)));

@@ -145,8 +145,12 @@ final class MergingCluster implements AutoCloseable {
         entry.position(), entry.losing().keyHash(), entry.reason(), entry.losingOrigin());
   }
 
-  /** The feed's mirror, and a restore from its pieces, have the merged rows. */
-  void checkFeed(List<String> tables) throws SQLException, IOException {
+  /**
+   * The feed's mirror, and a restore from its pieces, have the merged rows.
+   *
+   * @return the restored file
+   */
+  Path checkFeed(List<String> tables) throws SQLException, IOException {
     Path first = place.resolve("first.db");
     try (Connection file = open(first)) {
       Shop.execute(file, schema);
@@ -164,6 +168,7 @@ final class MergingCluster implements AutoCloseable {
             .isEqualTo(rows(file(1), tables));
       }
     }
+    return restored;
   }
 
   @Override

@@ -35,6 +35,8 @@ import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
@@ -43,6 +45,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -138,12 +141,14 @@ final class MigratingNode implements AutoCloseable {
 
   /** As in a new cluster with default options. */
   MigratingNode withKeyBlocks() {
-    return withKeyBlocks(TablePatterns.NONE, rules.windowKeys());
+    return withKeyBlocks(TablePatterns.NONE, rules.windowKeys(), OptionalInt.empty());
   }
 
-  /** The same with a writer window of so many keys. */
-  MigratingNode withKeyBlocks(TablePatterns excluded, int window) {
+  /** The same with a writer window of so many keys, and perhaps {@code --key-reserve}. */
+  MigratingNode withKeyBlocks(TablePatterns excluded, int window, OptionalInt reserve) {
     KeyPolicy.setForAll(file);
+    SharedOptions shared = new SharedOptions(reserve, TablePatterns.NONE, false, 100_000);
+    new ClusterSettings(0, Set.of(1, 2, 3), shared).saveAsFirst(file);
     configured =
         options -> options.withKeysOf(new KeyOwner(id, Set.of(1, 2, 3))).withExcluded(excluded);
     rules = new ProtocolRules(window, rules.pieceBytes(), rules.chunkBytes(), rules.leftOut());
@@ -189,6 +194,11 @@ final class MigratingNode implements AutoCloseable {
   void changePolicy(String added) {
     MergePolicy next = store().policy().present().changed(PolicyRule.parse(added), List.of());
     life().origin().propose(Fence.newBuilder().setPolicy(next.text()).build());
+  }
+
+  void changeSettings(SharedOptions options) {
+    String next = ClusterSettings.after(store().settings(), options).text();
+    life().origin().propose(Fence.newBuilder().setSettings(next).build());
   }
 
   /** Begins a snapshot whose copy goes on with this process's logs. */

@@ -52,6 +52,9 @@ final class SerialOracle {
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
 
+  /** The same, except for their counter. */
+  final Set<Key> onlyCounted = new HashSet<>();
+
   private final SharedLogs.Copy copy;
   private final ChunkIndex chunks;
   private final Map<String, Integer> events;
@@ -135,13 +138,16 @@ final class SerialOracle {
     for (RowImage row : changes.rows()) {
       Key key = new Key(row.table(), row.rowid().orElse(0));
       Edit.Kind kind = row.edit().kind();
-      events.merge("rows sent as " + (row.edit().isPatch() ? "PATCH" : kind), 1, Integer::sum);
+      events.merge(
+          "rows sent as " + (row.edit().hasBeforeImage() ? "PATCH" : kind), 1, Integer::sum);
       if (kind == Edit.Kind.NONE
           || kind == Edit.Kind.WHOLE
           || (kind == Edit.Kind.INSERT && !inserted.contains(key))
           || (kind == Edit.Kind.DELETE
               && (inserted.contains(key) || (row.inserted() && row.over())))) {
         exempt.add(key);
+      } else if (kind == Edit.Kind.WHOLE_ADDING) {
+        onlyCounted.add(key);
       }
     }
     covered.forEach(write -> execute(write, deleted));

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -160,7 +161,7 @@ final class WholeTransactionsTest {
                     new RandomApplication(id, file, random, false, line -> {}))
                 .withoutPowerLosses()
                 .without(leftOut)
-                .withKeyBlocks(TablePatterns.NONE, WINDOW)
+                .withKeyBlocks(TablePatterns.NONE, WINDOW, OptionalInt.empty())
                 .withWholeTransactions());
         files.add(new SqlFile(file));
       }

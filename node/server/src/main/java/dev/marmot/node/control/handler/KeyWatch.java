@@ -2,6 +2,8 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
+import dev.marmot.sqlite.keys.KeyLayout;
+import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -9,16 +11,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns before the keys of a table outgrow a signed 32-bit integer. Thread-safe. */
+/**
+ * Warns before a table gets small key blocks, and before its keys outgrow a signed 32-bit integer.
+ * Thread-safe.
+ */
 public final class KeyWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KeyWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(10);
@@ -42,28 +48,41 @@ public final class KeyWatch implements AutoCloseable {
     Runnable round =
         () -> {
           if (store.doubt().isEmpty()) {
-            update(Instant.now(), store.schema().sequences());
+            update(Instant.now(), store.schema().sequences(), store.schema().shrinkingBlocks());
           }
         };
     JobThread.repeat(thread, "projecting key growth", Duration.ZERO, EVERY, round);
   }
 
-  /** Confined to one thread. */
-  void update(Instant now, Map<String, Long> keys) {
+  /**
+   * Confined to one thread.
+   *
+   * @param shrinking tables whose keys will grow more slowly, in small blocks
+   */
+  void update(Instant now, Map<String, Long> keys, Set<String> shrinking) {
     largest.set(keys.values().stream().max(Long::compare).orElse(0L));
     logged.values().removeIf(time -> Duration.between(time, now).abs().compareTo(LOG_AGAIN) >= 0);
-    List<String> found = new ArrayList<>();
-    growth
-        .project(now, keys)
-        .forEach(
-            (table, date) -> {
-              String warning = warning(table, date);
-              found.add(warning);
-              if (logged.putIfAbsent(table, now) == null) {
-                log.atWarn().log(warning);
-              }
-            });
-    warnings = List.copyOf(found);
+    Map<String, Long> lasting = new HashMap<>(keys);
+    lasting.keySet().removeAll(shrinking);
+    Map<String, String> found = new TreeMap<>();
+    growth.project(now, lasting).forEach((table, date) -> found.put(table, warning(table, date)));
+    shrinking.stream()
+        .filter(table -> keys.getOrDefault(table, 0L) >= KeyLayout.SMALL_FROM / 2)
+        .forEach(table -> found.put(table, shrinks(table)));
+    found.forEach(
+        (table, warning) -> {
+          if (logged.putIfAbsent(table, now) == null) {
+            log.atWarn().log(warning);
+          }
+        });
+    warnings = List.copyOf(found.values());
+  }
+
+  private static String shrinks(String table) {
+    return ("table %s: its keys are past half of %d, from where a statement can insert only %d rows"
+            + " within a key block; if the application has 64-bit keys, start all nodes with"
+            + " --key-reserve %d; otherwise keep its statements that small")
+        .formatted(table, KeyLayout.SMALL_FROM, KeyOwner.LEAST_RESERVE, KeyLayout.DEFAULT_RESERVE);
   }
 
   private static String warning(String table, Instant date) {
@@ -73,7 +92,7 @@ public final class KeyWatch implements AutoCloseable {
         .formatted(table, LocalDate.ofInstant(date, ZoneOffset.UTC), KeyGrowth.LIMIT);
   }
 
-  /** One for each table whose keys are projected to reach 2^31 within a year. */
+  /** One for each table that is past half of its large blocks, or a year from 2^31. */
   public List<String> warnings() {
     return warnings;
   }

@@ -26,6 +26,7 @@ final class KeyWatchTest {
 
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final KeyWatch watch = new KeyWatch(new NodeId(1), registry);
+  private Set<String> shrinking = Set.of();
   private long second;
 
   @AfterEach
@@ -38,7 +39,9 @@ final class KeyWatchTest {
     Set<String> seen = new HashSet<>();
     for (; second <= end; second += 10) {
       watch.update(
-          START.plusSeconds(second), Map.of("orders", keyAtSecond.applyAsLong(second), "tags", 7L));
+          START.plusSeconds(second),
+          Map.of("orders", keyAtSecond.applyAsLong(second), "tags", 7L),
+          shrinking);
       seen.addAll(watch.warnings());
     }
     return seen;
@@ -65,6 +68,17 @@ final class KeyWatchTest {
         .singleElement()
         .asString()
         .contains("2030-04-11");
+  }
+
+  @Test
+  void largeBlocks_areNoRate_andAreWarnedOfAtHalfOfTheirKeys() {
+    shrinking = Set.of("orders", "tags");
+
+    assertThat(runUntil(HOUR, s -> 130_000 * s)).isEmpty();
+    assertThat(runUntil(2 * HOUR, s -> 130_000 * s))
+        .singleElement()
+        .asString()
+        .contains("table orders", "only 4 rows", "--key-reserve 1000");
   }
 
   @Test
@@ -107,7 +121,7 @@ final class KeyWatchTest {
 
   @Test
   void clockThatWasSetBack_doesNotStopTheProjection() {
-    watch.update(START.plusSeconds(100 * DAY), Map.of("orders", 0L));
+    watch.update(START.plusSeconds(100 * DAY), Map.of("orders", 0L), shrinking);
     assertThat(runUntil(HOUR, s -> 100 * s)).hasSize(1);
   }
 

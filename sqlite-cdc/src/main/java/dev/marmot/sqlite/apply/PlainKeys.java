@@ -1,0 +1,65 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.SequenceTable;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * SQLite's own keys, with a single writer and in a copy. AUTOINCREMENT must not give the key of a
+ * row that was deleted before it arrived here. Confined to the applier thread.
+ */
+final class PlainKeys implements KeyAllocator {
+  private final Connection connection;
+  private final CountedTables counted;
+  private final LoggedAgain again;
+
+  /** Largest deleted key of each table in this transaction. */
+  private final Map<String, Long> deleted = new HashMap<>();
+
+  PlainKeys(Connection connection, CountedTables counted, LoggedAgain again) {
+    this.connection = connection;
+    this.counted = counted;
+    this.again = again;
+  }
+
+  @Override
+  public void begin() {
+    deleted.clear();
+  }
+
+  @Override
+  public void ordered(RowImage image, boolean own) {
+    if (image.tombstone() && !own) {
+      image.rowid().ifPresent(key -> deleted(image.table(), key));
+    }
+  }
+
+  void deleted(String table, long key) {
+    deleted.merge(table, key, Math::max);
+  }
+
+  @Override
+  public void commit(ReplicaState before, ReplicaState after) throws SQLException {
+    boolean oneWriter = after.writers().hasOneWriter();
+    if (oneWriter && !before.writers().hasOneWriter()) {
+      SequenceTable.release(connection);
+    }
+    if (!oneWriter && again.sends()) {
+      return;
+    }
+    for (Map.Entry<String, Long> table : deleted.entrySet()) {
+      // After the largest possible key, every insert would fail.
+      if (table.getValue() < Long.MAX_VALUE && counted.get().contains(table.getKey())) {
+        SequenceTable.raise(connection, table.getKey(), table.getValue());
+        if (!oneWriter) {
+          BlockTable.raiseUsed(connection, table.getKey(), table.getValue());
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package dev.marmot.sqlite.keys;
+
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SqliteError;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
+import dev.marmot.sqlite.schema.SqlTokens.Token;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Finds the tables whose CHECK constraints leave no room for key blocks. Pure functions. */
+public final class KeyChecks {
+  /** A CHECK that accepts these keys does not bound them in a way that blocks would meet soon. */
+  private static final List<Long> SAMPLES = List.of(3_001L, 999_999_999L, 1_000_000_000L);
+
+  private KeyChecks() {}
+
+  /** The texts of the tables that may have a CHECK, by name. */
+  public static Map<String, String> texts(Connection connection) throws SQLException {
+    Map<String, String> texts = new HashMap<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name,sql FROM main.sqlite_schema WHERE type='table' AND sql LIKE '%check%'")) {
+      query.forEach(row -> texts.put(row.text(0), row.text(1)));
+    }
+    return texts;
+  }
+
+  /**
+   * Whether a CHECK on nothing but the key refuses large keys, as {@code CHECK(id=1)} does.
+   *
+   * @param sql the text of the table, which has an INTEGER PRIMARY KEY
+   */
+  public static boolean boundKey(Connection connection, TableSchema table, String sql)
+      throws SQLException {
+    List<Token> tokens = SqlTokens.of(sql);
+    for (int at = 0; at + 1 < tokens.size(); at++) {
+      if (tokens.get(at).is("CHECK") && tokens.get(at + 1).symbol('(')) {
+        List<Token> check = tokens.subList(at + 1, SqlTokens.afterBrackets(tokens, at + 1));
+        if (namesOnlyKey(check, table) && refuses(connection, table, SqlTokens.text(sql, check))) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static boolean namesOnlyKey(List<Token> check, TableSchema table) {
+    List<String> names =
+        check.stream().filter(Token::name).map(it -> Sql.fold(it.value())).toList();
+    return names.contains(Sql.fold(table.key().get(0).name()))
+        && table.columns().stream().map(Sql::fold).noneMatch(names::contains);
+  }
+
+  private static boolean refuses(Connection connection, TableSchema table, String check)
+      throws SQLException {
+    String sql =
+        "SELECT NOT %s FROM (SELECT CAST(?1 AS INTEGER) AS %s) AS %s"
+            .formatted(check, Sql.quote(table.key().get(0).name()), Sql.quote(table.name()));
+    try (Query query = new Query(connection, sql)) {
+      for (long key : SAMPLES) {
+        if (query.bind(1, key).number(0) == 1) {
+          return true;
+        }
+      }
+      return false;
+    } catch (SQLException e) {
+      if (SqliteError.isStatementFault(e)) {
+        return false; // it needs a generated column, or a function of the application
+      }
+      throw e;
+    }
+  }
+}

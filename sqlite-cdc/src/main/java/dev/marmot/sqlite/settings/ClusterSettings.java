@@ -1,0 +1,119 @@
+package dev.marmot.sqlite.settings;
+
+import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.Waiting;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The settings that all nodes use (docs/reference/keys.md#settings). The order log changes them,
+ * and the file stores them. A cluster of format 3 or earlier has none. Immutable.
+ *
+ * @param version 0 for the options with which the file's first node began; then counts the changes
+ * @param founders the nodes that take keys before the order log knows them
+ */
+public record ClusterSettings(long version, Set<Integer> founders, SharedOptions options) {
+  /** The key in {@code __marmot_meta}. Snapshots keep it. */
+  public static final String KEY = "settings";
+
+  private static final String VERSION = "version";
+  private static final String FOUNDERS = "founders";
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+
+  public ClusterSettings {
+    founders = Set.copyOf(founders);
+  }
+
+  /** The version that follows the present one. */
+  public static ClusterSettings after(Optional<ClusterSettings> present, SharedOptions options) {
+    return present
+        .map(it -> new ClusterSettings(it.version + 1, it.founders, options))
+        .orElseGet(() -> new ClusterSettings(1, Set.of(), options));
+  }
+
+  /** Whether this is such a version. */
+  public boolean follows(Optional<ClusterSettings> present) {
+    return version == after(present, options).version;
+  }
+
+  /** In the form of a URL's query. */
+  public String text() {
+    Map<String, String> fields = options.byOption();
+    fields.put(VERSION, Long.toString(version));
+    fields.put(
+        FOUNDERS, founders.stream().sorted().map(String::valueOf).collect(Collectors.joining(" ")));
+    return fields.entrySet().stream()
+        .map(it -> it.getKey() + "=" + URLEncoder.encode(it.getValue(), StandardCharsets.UTF_8))
+        .collect(Collectors.joining("&"));
+  }
+
+  /**
+   * Reads a {@link #text}.
+   *
+   * @throws IllegalArgumentException if it is none
+   */
+  public static ClusterSettings parse(String text) {
+    Map<String, String> fields = new HashMap<>();
+    for (String field : text.split("&", -1)) {
+      int sign = field.indexOf('=');
+      fields.put(
+          field.substring(0, Math.max(0, sign)),
+          URLDecoder.decode(field.substring(sign + 1), StandardCharsets.UTF_8));
+    }
+    return new ClusterSettings(
+        Long.parseLong(fields.getOrDefault(VERSION, "")),
+        Stream.of(fields.getOrDefault(FOUNDERS, "").split(" ", -1))
+            .filter(it -> !it.isEmpty())
+            .map(Integer::valueOf)
+            .collect(Collectors.toSet()),
+        SharedOptions.of(fields));
+  }
+
+  /** What a file stores, which need not have Marmot's tables. */
+  public static Optional<ClusterSettings> load(Connection connection) throws SQLException {
+    return OwnTable.META.exists(connection)
+        ? Statements.text(
+                connection, "SELECT value FROM main.__marmot_meta WHERE key='" + KEY + "'")
+            .map(ClusterSettings::parse)
+        : Optional.empty();
+  }
+
+  /** In a transaction. */
+  public void save(Connection connection) throws SQLException {
+    try (Query query = new Query(connection, "REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
+      query.bind(1, KEY).bind(2, text()).update();
+    }
+  }
+
+  /** Gives these settings to a file of a new cluster that no store has open. */
+  public void saveAsFirst(Path database) {
+    DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
+    try (Connection connection = file.connect()) {
+      var unused =
+          Waiting.immediately(
+              connection,
+              "record the settings",
+              () -> {
+                OwnTable.META.create(connection);
+                save(connection);
+                return true;
+              });
+    } catch (SQLException e) {
+      throw file.explained("open", e);
+    }
+  }
+}

@@ -1,0 +1,64 @@
+package dev.marmot.sqlite.settings;
+
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The values of the options that must be equal on all nodes. Immutable.
+ *
+ * @param keyReserve rows that one statement can insert within a key block; empty for blocks that
+ *     shrink when keys are large
+ * @param noKeyBlocks tables whose keys are left to SQLite
+ * @param keepBoth whether a collision in a table without blocks renumbers the later row
+ * @param conflictRows capacity of the conflict log
+ */
+public record SharedOptions(
+    OptionalInt keyReserve, TablePatterns noKeyBlocks, boolean keepBoth, int conflictRows) {
+  public static final SharedOptions DEFAULT =
+      new SharedOptions(OptionalInt.empty(), TablePatterns.NONE, false, 100_000);
+
+  private static final String RESERVE = "key-reserve";
+  private static final String NO_BLOCKS = "no-key-blocks";
+  private static final String TWICE = "inserted-twice";
+  private static final String CONFLICTS = "max-conflicts";
+  private static final String KEEP_BOTH = "keep-both";
+
+  /** As the command line has them, by option; empty for one that is not set. */
+  public SortedMap<String, String> byOption() {
+    return new TreeMap<>(
+        Map.of(
+            RESERVE,
+            keyReserve.isPresent() ? Integer.toString(keyReserve.getAsInt()) : "",
+            NO_BLOCKS,
+            noKeyBlocks.toString(),
+            TWICE,
+            keepBoth ? KEEP_BOTH : "keep-last",
+            CONFLICTS,
+            Integer.toString(conflictRows)));
+  }
+
+  /**
+   * Reads {@link #byOption}. Unknown options are ignored, and missing ones have their defaults.
+   *
+   * @throws IllegalArgumentException if a value is unreadable
+   */
+  public static SharedOptions of(Map<String, String> options) {
+    Map<String, String> all = DEFAULT.byOption();
+    all.putAll(options);
+    String reserve = all.getOrDefault(RESERVE, "");
+    List<String> patterns =
+        Stream.of(all.getOrDefault(NO_BLOCKS, "").split(",", -1))
+            .filter(it -> !it.isEmpty())
+            .toList();
+    return new SharedOptions(
+        reserve.isEmpty() ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(reserve)),
+        TablePatterns.of(patterns),
+        KEEP_BOTH.equals(all.get(TWICE)),
+        Integer.parseInt(all.getOrDefault(CONFLICTS, "")));
+  }
+}
