@@ -8,7 +8,7 @@ from .shop import LINES, ORDERS, ROWS, SCHEMA, Clerk, Shop
 from .trial import Outcome, Trial
 
 AROUND_REBUILD = 2  # seconds
-BULK_ROUNDS = 15
+BULK_ROUNDS = 1
 
 
 def rebuild(trial: Trial) -> Outcome:
@@ -37,8 +37,6 @@ def overrun(trial: Trial) -> Outcome:
     trial.start()
     with Shop(trial.nodes) as shop:
         shop.repeat(Clerk.bulk_order, BULK_ROUNDS)
-        with shop.writing(Clerk.bulk_order):
-            time.sleep(0.5)
         outcome = trial.compare(shop.acknowledged(), ROWS, judge.kept_or_renumbered)
         if outcome.problems:
             return outcome

@@ -1,4 +1,7 @@
-"""The nodes take turns, and each sees the rows of the last turn before it inserts. That wastes the most keys."""
+"""The nodes take turns, and each sees the rows of the last turn before it inserts. That wastes the most keys.
+
+The tables begin at the key from which blocks are small.
+"""
 import contextlib
 import sqlite3
 from dataclasses import dataclass
@@ -8,7 +11,8 @@ from ..failover.judge import Write
 from ..node import wait
 from .trial import NODES, Outcome, Trial
 
-MOST_KEYS_PER_ROW = 16
+SMALL_FROM = 10**9
+MOST_KEYS_PER_ROW = 12.5  # leaves room for 90 million rows below 2^31
 
 
 @dataclass(frozen=True)
@@ -26,7 +30,8 @@ PATTERNS = [Pattern("up", [0, 1, 2] * 20), Pattern("down", [2, 1, 0] * 20),
 
 def growth(trial: Trial) -> Outcome:
     """Reports the keys per row of each pattern."""
-    trial.create("".join(f"CREATE TABLE {each.table}(id INTEGER PRIMARY KEY, name TEXT);" for each in PATTERNS))
+    trial.create("".join(f"CREATE TABLE {each.table}(id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT);"
+                         f"INSERT INTO sqlite_sequence VALUES('{each.table}', {SMALL_FROM});" for each in PATTERNS))
     trial.start()
     with contextlib.ExitStack() as stack:
         files = [stack.enter_context(contextlib.closing(node.connect())) for node in trial.nodes]
@@ -41,7 +46,7 @@ def growth(trial: Trial) -> Outcome:
 
 
 def _keys_per_row(written: list[Write], first_round: int) -> float:
-    """Leaves out the first round, in which the nodes skip the keys that are reserved for seeds."""
+    """Leaves out the first round, before which each node is at a block of its own choice."""
     keys = [int(write.key) for write in written]
     return (max(keys) - max(keys[:first_round])) / (len(keys) - first_round)
 

@@ -10,14 +10,15 @@ from typing import Callable
 from .. import command
 from ..compatibility.driver import add_options
 from ..migrating.single_writer import print_problems
-from . import collisions, growth, outages, seeds
+from . import collisions, growth, introspection, outages, seeds
 from .applications import Datasette, Hub, Sequelize
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "jupyterhub": Hub().check, "datasette": Datasette().check, "sequelize": Sequelize().check,
     "stopped": outages.stopped, "killed": outages.killed, "bootstrap": outages.bootstrap, "blank": outages.blank,
-    "rebuild": collisions.rebuild, "overrun": collisions.overrun, "growth": growth.growth, "seeds": seeds.seeds}
+    "rebuild": collisions.rebuild, "overrun": collisions.overrun, "growth": growth.growth, "seeds": seeds.seeds,
+    "orms": introspection.orms}
 
 
 def options() -> argparse.ArgumentParser:
@@ -29,13 +30,15 @@ Every acknowledged row must keep its key and its owner:
   jupyterhub, datasette, sequelize  an active copy of the application on each node
   stopped, killed   {outages.ORDERS:,} orders with lines on each node while Marmot does not run
   bootstrap, blank  while the cluster waits for its last node; blank begins without tables
-  growth            the nodes take turns; at most {growth.MOST_KEYS_PER_ROW} keys per row
+  growth            the nodes take turns in small blocks; at most {growth.MOST_KEYS_PER_ROW} keys per row
   seeds             a migration's rows get 1, 2, 3, and a start value holds on all nodes
+  orms              six ORMs read the same schema as from a plain file
 A row may be renumbered, but must keep its owner:
   rebuild           around a table rebuild
   overrun           statements of many rows, with child rows and a join table
 
-The applications need npm, and Sequelize a C++ compiler and SQLite's headers. Exit code 0: no problem was found.""")
+The applications need npm, Sequelize a C++ compiler and SQLite's headers, and orms Active Record.
+Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
     add_options(parser)
     return parser

@@ -21,7 +21,7 @@ ROWS = f"""{ORDER_ROWS} UNION ALL SELECT name, id, name FROM tags UNION ALL
 SELECT tagged.name, 'a link', orders.name || ' and ' || tags.name
 FROM tagged LEFT JOIN orders ON orders.id = order_id LEFT JOIN tags ON tags.id = tag_id"""
 LINES_PER_ORDER = 2
-BULK = 20  # rows of one statement, several times the size of a block
+BULK = 4_000  # rows of one statement, more than a block has
 PAUSE = 0.01  # seconds between two writes in the background
 
 

@@ -1,9 +1,8 @@
 """Declared counters add every change once."""
 import random
-from typing import Any
 
 from ..network import CabledNode
-from .trial import Outcome, Trial, application, paced, values
+from .trial import Outcome, Trial, application, paced
 
 WRITES = 10_000  # on each node
 RATE = 200  # per second and node
@@ -16,23 +15,6 @@ HITS = """
 CREATE TABLE hits(id INTEGER PRIMARY KEY, total INT, n1 INT, n2 INT, n3 INT, last1 INT, last2 INT, last3 INT);
 INSERT INTO hits VALUES(1, 0, 0, 0, 0, 0, 0, 0);
 """
-
-
-def _missing(row: dict[str, Any]) -> list[int]:
-    """How many increments of each node a version of the row lacks."""
-    return [int(row[f"last{node}"]) - int(row[f"n{node}"]) for node in NODES]
-
-
-def unexplained(logged: list[dict[str, Any]], final: dict[str, Any]) -> list[str]:
-    """Increments may go missing only where a version is logged, and none may count twice.
-
-    logged: the versions in the conflict log, in their order.
-    """
-    versions = [*logged, final]
-    problems = [f"an increment counts twice in {row}" for row in versions if min(_missing(row)) < 0]
-    if any(_missing(versions[0])):
-        problems.append(f"increments are missing before any conflict is logged: {versions[0]}")
-    return problems
 
 
 def counter(trial: Trial) -> Outcome:
@@ -48,10 +30,9 @@ def counter(trial: Trial) -> Outcome:
     trial.under_faults(count)
     columns = [name for (name,) in trial.read("SELECT name FROM pragma_table_info('hits')")]
     final = dict(zip(columns, trial.read("SELECT * FROM hits")[0]))
-    entries = {int(entry["position"]): entry for entry in trial.lost("hits")}
-    problems = unexplained([values(entries[position]) for position in sorted(entries)], final)
-    if final["total"] != len(NODES) * WRITES and not (trial.options.kills and entries):
-        problems.append(f"the counter reads {final['total']}")
+    expected = {"total": len(NODES) * WRITES, **{f"n{node}": WRITES for node in NODES}}
+    problems = [f"{name} reads {final[name]}, not {count}" for name, count in expected.items() if final[name] != count]
+    entries = {int(entry["position"]) for entry in trial.lost("hits")}
     return trial.outcome(f"reads {final['total']:,}, {len(entries)} conflicts", problems)
 
 
@@ -76,7 +57,6 @@ def transfers(trial: Trial) -> Outcome:
 
     expected = [BALANCE + sum(changes) for changes in zip(*trial.under_faults(transfer))]
     stored = [balance for (balance,) in trial.read("SELECT balance FROM account ORDER BY id")]
-    excused = {int(values(entry)["id"]) for entry in trial.lost("account")} if trial.options.kills else set()
     return trial.outcome(f"the sum is off by {sum(stored) - sum(expected)}",
                          [f"account {key} has {stored[key]}, not {expected[key]}" for key in range(ACCOUNTS)
-                          if stored[key] != expected[key] and key not in excused])
+                          if stored[key] != expected[key]])

@@ -8,12 +8,12 @@ from typing import Callable
 
 from .. import command, network
 from ..migrating.single_writer import print_problems
-from . import counters, memory, parents, passwords
+from . import bulk, counters, memory, parents, passwords
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents,
-    "django": passwords.django, "memory": memory.partition}
+    "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -39,12 +39,13 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   transfers  between {counters.ACCOUNTS} accounts, which keep their sum
   parents    posts are deleted while others comment on them and tag them; foreign keys hold
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
+  bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
 
 Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
     parser.add_argument("--kills", action="store_true",
-                        help="also kill Marmot; a write may then be lost, but only into the conflict log")
+                        help="also kill Marmot; an update may then overwrite other columns, but only into the conflict log")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
     return parser
@@ -58,6 +59,8 @@ def main() -> None:
     with command.folder(chosen.dir, "check") as home:
         if "django" in names:
             passwords.python()  # installs it while there is a network
+        if "bulk" in names:
+            bulk.install()
         network.isolate()
         print(f"{'scenario':<11}{'partitions':>11}{'kills':>7}{'seconds':>9}  result", flush=True)
         if failed := [name for name in names if not check(name, Trial(Path(home, name), chosen))]:

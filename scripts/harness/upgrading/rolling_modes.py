@@ -51,6 +51,16 @@ def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
         loads[node].await_commits(20)
 
 
+def _await_large_blocks(loads: Loads) -> None:
+    """The cluster switches by itself. The oracle has the keys that the applications are told meanwhile."""
+    def sizes() -> set[int]:
+        return {size for node in loads for (size,) in rows(node.db, "(SELECT size FROM __marmot__block)")}
+    wait(lambda: sizes() == {3000}, "the key blocks of this version on all nodes", 60)
+    for each in loads.values():
+        each.await_commits(20)
+    print("  all nodes have switched to large key blocks", flush=True)
+
+
 def _expect_losers(node: Node, wanted: list[str]) -> None:
     """An error unless exactly these values lost."""
     def losers() -> list[str]:
@@ -82,6 +92,8 @@ def check(home: str, old: str, has_primary: bool) -> None:
             newest = one.status()["members"][0]["supportedFormat"]
             for node in nodes:
                 expect_formats(node, f"{newest} of {[newest] * 3}")
+            if not has_primary:
+                _await_large_blocks(loads)
             loads[three].await_commits(20)
         commits = [commit for each in loads.values() for commit in each.commits]
         oracle.expect(f"BEGIN; {';'.join(commits)}; COMMIT")
