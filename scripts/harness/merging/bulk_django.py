@@ -2,6 +2,7 @@
 import json
 import random
 import sys
+import time
 from typing import Any
 
 import django
@@ -9,6 +10,7 @@ from django.conf import settings
 from django.db import models
 
 MOST_ROWS = 1_000
+ROWS_PER_SECOND = 1_000  # so that the load lasts through many faults
 
 
 def model(table: str, **fields: Any) -> Any:
@@ -21,6 +23,7 @@ def create(table: Any, rows: list[Any]) -> list[Any]:
     """In a transaction of its own; prints the keys that Django was told."""
     created: list[Any] = table.objects.bulk_create(rows)
     print(json.dumps([(table.__name__, row.name, row.pk) for row in created]))
+    time.sleep(len(rows) / ROWS_PER_SECOND)
     return created
 
 

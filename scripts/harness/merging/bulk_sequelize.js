@@ -1,7 +1,9 @@
 // Items, then their notes, with bulkCreate. Arguments: the file, a prefix for names, and how many items.
+const { setTimeout: sleep } = require("node:timers/promises");
 const { DataTypes, Sequelize } = require("sequelize");
 
 const MOST_ROWS = 1000;
+const ROWS_PER_SECOND = 1000; // so that the load lasts through many faults
 const [storage, prefix, count] = process.argv.slice(2);
 const sequelize = new Sequelize({
   dialect: "sqlite",
@@ -16,6 +18,7 @@ const Note = sequelize.define("note", { name: DataTypes.TEXT, item_id: DataTypes
 async function create(table, rows) {
   const created = await table.bulkCreate(rows);
   console.log(JSON.stringify(created.map((row) => [table.name, row.name, row.id])));
+  await sleep((1000 * rows.length) / ROWS_PER_SECOND);
   return created;
 }
 

@@ -160,7 +160,7 @@ final class Patches {
     LongFunction<Conflict> entry =
         position ->
             new Conflict(
-                sent.edited(sent.edit(), false),
+                sent.edited(sent.edit().isWhole() ? Edit.of(Edit.Kind.WHOLE) : sent.edit(), false),
                 changes.origin(),
                 replacer.origin(),
                 position,

@@ -253,6 +253,8 @@ final class KeyBlocksTest {
     step(1, FAMILY);
     trial.alone(1, rows(3_001, "k(v) SELECT 'ann'||i"));
     trial.rest(1, 3);
+    trial.rest(1, 3);
+    assertThat(number(3, "SELECT count(*) FROM k")).isEqualTo(3_001);
     Shop.execute(trial.file(3), "INSERT INTO line(k,v) VALUES(3001,'ann3001')");
     trial.alone(2, "INSERT INTO k(v) VALUES('bob')");
     trial.rest(1, 2);
