@@ -50,6 +50,8 @@ final class WriterSwitch {
         choice.getOnePrimary() && !choice.getStandbyWrites()
             ? others(choice.getForce())
             : List.of();
+    // Its unsent rows have keys from no block and do not merge, so they would replace others' rows.
+    boolean stopsItself = term.hasPrimary() && !choice.getOnePrimary() && !choice.getForce();
     boolean done = false;
     try {
       role.election.bid(true);
@@ -57,10 +59,16 @@ final class WriterSwitch {
           () -> role.lease.usable() > 0 || role.term().number() != term.number(),
           "no majority grants the lease");
       stop(stopping, term);
+      if (stopsItself) {
+        handover.stopWrites();
+      }
       begin(term, choice);
       done = true;
     } finally {
       role.election.bid(false);
+      if (stopsItself) {
+        role.resume();
+      }
       if (!done) {
         // A node that misses this resumes after a time limit.
         stopping.forEach(
