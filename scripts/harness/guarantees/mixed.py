@@ -176,7 +176,7 @@ class MixedRun:
         """Changes the mode under load."""
         node = self.cluster.nodes[primary - 1] if primary else self.faults.some(1)[0]
         mode = "all" if primary else "primary"
-        self.tell(mode, node.number)
+        self.tell("primary", node.number)
         node.tell("writers", mode)
         self.counts["workload: MODE_SWITCHES"] += 1
 

@@ -70,6 +70,10 @@ public enum MergeRule {
   UNALTERED_TABLES_MERGE,
   /** One renumbered row would make all pending updates of its node travel whole. */
   RENUMBERING_SPARES_OTHERS,
+  /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */
+  VERSIONS_FOLLOW_MOVES,
+  /** Of two new rows that get the rowid of a deleted one, one would be lost. */
+  REUSED_ROWIDS_MOVE,
   /** Pending rows would overwrite what a snapshot brings. */
   INSTALL_REBASES,
   /** A snapshot could not apply patches under the keys that are pending at its donor. */

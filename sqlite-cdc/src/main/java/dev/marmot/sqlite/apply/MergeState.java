@@ -14,8 +14,10 @@ import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.LogView;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
+import dev.marmot.sqlite.patch.RenumberedRow;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +60,8 @@ public final class MergeState {
   private final Set<Long> rebased = new HashSet<>();
   private final Set<Long> invalid = new HashSet<>();
   private final Map<String, Conflict> warnings = new HashMap<>();
+  private final List<RenumberedRow> renumbered = new ArrayList<>();
+  private long covered;
   private boolean invalidates;
 
   MergeState(
@@ -89,6 +94,8 @@ public final class MergeState {
     lost.clear();
     rebased.clear();
     invalid.clear();
+    renumbered.clear();
+    covered = memory.state().newestOwnSeq();
     warnings.clear();
     invalidates = false;
     if (newest.isEmpty()) {
@@ -177,10 +184,18 @@ public final class MergeState {
     invalidates = true;
   }
 
-  /** The same for one key. */
-  void invalidate(long keyHash) {
-    invalid.add(keyHash);
-    rows.addUnknown(keyHash);
+  /** This node's change sets up to this change log row are applied. */
+  void ownApplied(long maxSeq) {
+    covered = maxSeq;
+  }
+
+  /** A pending row gets another key, or keeps it and may get other references. */
+  void renumber(long from, long to, UnaryOperator<RowImage> change) {
+    renumbered.add(new RenumberedRow(from, to, covered, change));
+    for (long keyHash : List.of(from, to)) {
+      invalid.add(keyHash);
+      rows.addUnknown(keyHash);
+    }
     invalidates |= !options.keeps(MergeRule.RENUMBERING_SPARES_OTHERS);
   }
 
@@ -230,7 +245,7 @@ public final class MergeState {
           lastWarnings.putAll(warnings);
           if (images != null) {
             images.committed(
-                new BeforeImages.Commit(state, policy, rows, lost, rebased, invalid, invalidates));
+                new BeforeImages.Commit(state, policy, rows, lost, rebased, renumbered, invalidates));
           }
           return true;
         };

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /**
  * Rows that wait to be sent, and hold the key of a row of this node that got another one: they
@@ -57,8 +58,12 @@ public final class PendingReferences {
     for (TableSchema schema : side.tables().schema().tables().values()) {
       TableWriter table = isConcerned(schema) ? side.tables().named(schema.name()) : null;
       if (table != null && !table.references().names().isEmpty()) {
+        List<KeyReference> references = table.references().in(schema.shape());
+        UnaryOperator<RowImage> change =
+            image -> image.converted(values -> KeyReference.follow(values, references, newKeys));
         for (List<SqliteValue> key : pending(schema)) {
-          invalidate(side, table, key); // a version in flight may hold the old key
+          long hash = keyOnly(table, key).keyHash();
+          side.merging().renumber(hash, hash, change); // a version in flight may hold the old key
           follow(table, key, changing);
         }
       }
@@ -168,17 +173,13 @@ public final class PendingReferences {
       WriteSide side, TableWriter table, List<SqliteValue> from, List<SqliteValue> to)
       throws SQLException {
     side.triggers().suspend(table.schema());
-    invalidate(side, table, from);
-    invalidate(side, table, to);
+    long hash = keyOnly(table, to).keyHash();
+    side.merging().renumber(keyOnly(table, from).keyHash(), hash, image -> image.under(to, hash));
     table.move(from, to);
     byte[] old = table.rowKey(from).canonical();
     byte[] now = table.rowKey(to).canonical();
     side.pending().move(table.schema().id(), old, now);
     ChangeLog.moveHeldBack(side.connection(), table.schema().id(), old, now);
-  }
-
-  private static void invalidate(WriteSide side, TableWriter table, List<SqliteValue> key) {
-    side.merging().invalidate(keyOnly(table, key).keyHash());
   }
 
   private boolean isConcerned(TableSchema table) {

@@ -148,6 +148,7 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public void ownApplied(long maxSeq, long newest) {
     covered = Math.max(covered, maxSeq);
+    state.ownApplied(covered);
     coveredNewest = Math.max(coveredNewest, newest);
     remembered.clear();
   }

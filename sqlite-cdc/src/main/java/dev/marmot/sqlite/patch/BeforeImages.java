@@ -222,7 +222,7 @@ public final class BeforeImages {
    *
    * @param lost keys whose pending writes it has discarded
    * @param rebased pending keys into whose rows it has merged; a capture may have run meanwhile
-   * @param invalid keys that it has renumbered, or whose references it may have renumbered
+   * @param renumbered in the order in which it has done so
    * @param invalidates whether it has changed any pending rows or their keys in other ways
    */
   public record Commit(
@@ -231,7 +231,7 @@ public final class BeforeImages {
       AppliedRows rows,
       Set<Long> lost,
       Set<Long> rebased,
-      Set<Long> invalid,
+      List<RenumberedRow> renumbered,
       boolean invalidates) {}
 
   /** Call after the commit; under the lock since before it, unless it has changed no row. */
@@ -241,15 +241,22 @@ public final class BeforeImages {
           long ownSeq = commit.state().newestOwnSeq();
           versions.applied(ownSeq);
           versions.ordered(ownSeq, commit.state().newestSeenOwnSeq());
-          commit.lost().forEach(versions::forget);
-          commit.rebased().forEach(versions::rebased);
-          versions.restart(commit.invalid());
+          noteChanges(commit);
+          if (!commit.renumbered().isEmpty()) {
+            versions.follow(commit.renumbered(), options.keeps(MergeRule.VERSIONS_FOLLOW_MOVES));
+            noteChanges(commit); // it may name a row by either key
+          }
           pinned.override(commit.rows(), ownSeq);
           if (commit.invalidates()) {
             restart();
           }
           follow(commit.policy(), commit.state().writers().hasOneWriter());
         });
+  }
+
+  private void noteChanges(Commit commit) {
+    commit.lost().forEach(versions::forget);
+    commit.rebased().forEach(versions::rebased);
   }
 
   @SuppressWarnings("ReferenceEquality") // each change makes another object

@@ -40,7 +40,7 @@ final class KeyHistory {
   @Nullable KeyHistory later;
 
   private TrackedTable table;
-  private final long keyHash;
+  private long keyHash;
   private byte @Nullable [] before;
   private long bytes = KEY_BYTES;
   private long newest;
@@ -197,6 +197,36 @@ final class KeyHistory {
   void declaredAs(TrackedTable altered) {
     table = altered;
     forgetImages();
+  }
+
+  /**
+   * Gives the new keys to the versions, as all nodes do when these are ordered.
+   *
+   * @return false if a version that was ordered before has an old key; nothing is changed then
+   */
+  boolean follow(RenumberedRow row) {
+    List<Sent> sent = versions();
+    boolean ordered =
+        isChanged(unpack(before), row)
+            || sent.stream()
+                .anyMatch(it -> it.maxSeq() <= row.covered() && isChanged(unpack(it.image()), row));
+    if (ordered) {
+      return false;
+    }
+    replace(it -> new Sent(it.maxSeq(), it.upTo(), changed(it.image(), row)));
+    before = changed(before, row);
+    keyHash = row.to();
+    count();
+    return true;
+  }
+
+  private static boolean isChanged(@Nullable RowImage image, RenumberedRow row) {
+    return image != null && !image.tombstone() && !row.change().apply(image).equals(image);
+  }
+
+  private byte @Nullable [] changed(byte @Nullable [] packed, RenumberedRow row) {
+    RowImage image = unpack(packed);
+    return image == null ? null : pack(row.change().apply(image));
   }
 
   private void forgetImages() {

@@ -112,12 +112,22 @@ final class PendingVersions {
     rereadUpTo = 0;
   }
 
-  /** The same for some keys; the next scan finds what the log says of them now. */
-  void restart(Set<Long> keyHashes) {
-    for (long keyHash : keyHashes) {
-      bytes -= keys.remove(keyHash);
-      rereadUpTo = Math.max(rereadUpTo, scanned);
-      scanned = applied;
+  /** A history that cannot follow is forgotten; the next scan finds what the log says of it. */
+  void follow(List<RenumberedRow> rows, boolean keeps) {
+    for (RenumberedRow row : rows) {
+      KeyHistory history = keys.get(row.from());
+      boolean taken = row.from() != row.to() && keys.get(row.to()) != null;
+      bytes -= keys.remove(row.from()) + keys.remove(row.to());
+      if (history != null && !taken && keeps && history.follow(row)) {
+        keys.add(history);
+        bytes += history.bytes();
+      } else if (history != null || taken) {
+        rereadUpTo = Math.max(rereadUpTo, scanned);
+        scanned = applied;
+      }
+    }
+    if (!rows.isEmpty()) {
+      keys.sort();
     }
   }
 

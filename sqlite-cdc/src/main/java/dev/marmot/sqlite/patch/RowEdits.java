@@ -121,6 +121,12 @@ public final class RowEdits {
           ? row.edited(Edit.of(Edit.Kind.PATCH), patchOver)
           : row.edited(Edit.DELETE, over);
     }
+    if (before.tombstone()
+        && row.shape().rowidKey()
+        && history.insertsAfter(afterSeq)
+        && options.keeps(MergeRule.REUSED_ROWIDS_MOVE)) {
+      return row.numbered(true, row.ownership()).edited(Edit.INSERT, row.over());
+    }
     if (reinserted || before.tombstone()) {
       return reinserted ? row.edited(Edit.INSERT, over) : insert(row, history, over);
     }

@@ -56,7 +56,8 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
         return;
       }
       // Otherwise the local row may have taken in other nodes' writes since the capture.
-      seen = remembered || !resolved.concurrent() ? resolved.sent().content() : null;
+      boolean isBase = remembered || !resolved.concurrent() || resolved.sent().movable();
+      seen = isBase ? resolved.sent().content() : null;
     } else if (seen != null && resolved.effect() != Patches.Effect.DROPPED) {
       seen = RowPatches.apply(seen, resolved.sent());
     } else if (resolved.effect() == Patches.Effect.MERGED && resolved.sent().edit().isWhole()) {

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.KeyReference.NewKeys;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.SqliteValue;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Where the rows of an accepted change set belong (docs/internals/protocol.md#rows-that-move). Two
@@ -64,7 +66,8 @@ public final class RowidRules {
   public record Moved(RowImage from, RowImage to) {}
 
   /** Finds it out; writes nothing but which new keys are given. */
-  public Placed place(ChangeSet changes) {
+  public Placed place(ChangeSet captured) {
+    ChangeSet changes = withReusedRowids(captured);
     Places places = new Places(changes);
     places.decide();
     if (places.moving.isEmpty() && !tx.remembersMoves(changes.origin())) {
@@ -81,6 +84,28 @@ public final class RowidRules {
       rows.add(there);
     }
     return new Placed(changes.with(rows), moved, places.evicted);
+  }
+
+  /**
+   * In a table without a key, SQLite gives the rowid of a deleted row to the next one. Such a row
+   * replaces the old one, unless another node has put a new row there, too.
+   */
+  private ChangeSet withReusedRowids(ChangeSet changes) {
+    Predicate<RowImage> collides =
+        it ->
+            it.shape().rowidKey()
+                && it.reusesKey()
+                && window.insertedAt(it.keyHash(), changes.base(), changes.origin(), changes.file())
+                    >= 0
+                && tx.merging().filter(to -> to.keeps(MergeRule.REUSED_ROWIDS_MOVE)).isPresent();
+    return changes.undoable()
+            && window.hasUnseen(changes)
+            && changes.rows().stream().anyMatch(collides)
+        ? changes.with(
+            changes.rows().stream()
+                .map(it -> collides.test(it) ? it.numbered(true, it.ownership()) : it)
+                .toList())
+        : changes;
   }
 
   static NewKeys newKeys(List<RowMove> moves) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,9 +78,7 @@ final class WriterRoles {
     drained.clear();
     log.note("switch to primary " + primary + (forced ? ", forced" : ""));
     applications.round().primary(server.id);
-    if (primary == 0) {
-      applications.round().switchedToAll(server.id);
-    } else if (forced) {
+    if (primary != 0 && forced) {
       servers.stream().filter(it -> it != server).forEach(it -> applications.round().fenced(it.id));
     }
     return true;
@@ -95,9 +94,8 @@ final class WriterRoles {
       log.count("workload: " + Workload.MODE_SWITCHES, 1);
     }
     Switch next = wanted;
-    boolean handover = next != null && !next.forced() && next.primary() != 0;
-    boolean drains =
-        next != null && handover && next.primary() != server.id && server.isReachable();
+    Set<Integer> stopping = next == null ? Set.of() : stopping(next);
+    boolean drains = stopping.contains(server.id) && server.isReachable();
     if (drains) {
       stoppedIn.put(server.id, term.number());
     }
@@ -109,8 +107,19 @@ final class WriterRoles {
     if (drains && process.hasSentAll()) {
       drained.add(server.id);
     }
-    if (next != null && (!handover || drained.size() == servers.size() - 1)) {
+    if (next != null && drained.containsAll(stopping)) {
       raft.propose(EntryBuilder.term(next.from(), next.primary(), false));
     }
+  }
+
+  /** The nodes that have to send their last commits first. */
+  private Set<Integer> stopping(Switch next) {
+    if (next.primary() == 0) {
+      return Set.of(next.from().primary());
+    }
+    return servers.stream()
+        .map(it -> it.id)
+        .filter(id -> !next.forced() && id != next.primary())
+        .collect(Collectors.toSet());
   }
 }

@@ -43,24 +43,6 @@ public enum KnownFault {
     }
   },
 
-  /** A renumbered row loses its own before-image, so its next update can count as an insert. */
-  RENUMBERED_ROW_IS_SENT_WHOLE {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      // A row that is revived in this way overwrites the new row that has got its key.
-      boolean overwritten =
-          finding.is(Kind.REMOVED_ROW) && finding.detail().contains("[OVERWRITTEN]");
-      return (overwritten || finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.EXTRA_ROW))
-          && round.commits.stream()
-              .anyMatch(
-                  it ->
-                      it.inserts()
-                          && Set.of(Workload.KEYLESS, Workload.BULK_INSERTS).contains(it.workload())
-                          && (finding.row().isEmpty()
-                              || it.values().contains(Commit.batch(finding.row()))));
-    }
-  },
-
   /**
    * After a schema statement that Marmot did not watch, it resends rows. A parent that is deleted
    * meanwhile leaves its new children as orphans.
@@ -92,31 +74,6 @@ public enum KnownFault {
                   it ->
                       it.workload() == Workload.LARGE_TRANSACTIONS
                           && round.changedSchema(it.node()));
-    }
-  },
-
-  /**
-   * A switch to all writers does not wait for the primary's unsent commits. Their keys are from no
-   * block and their rows do not merge, so they replace other nodes' rows.
-   */
-  SWITCH_TO_ALL_MEETS_UNSENT_COMMITS {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(
-              Kind.REMOVED_ROW,
-              Kind.EXTRA_ROW,
-              Kind.WRONG_VALUE,
-              Kind.OVERWRITTEN_VALUE,
-              Kind.WRONG_COUNTER,
-              Kind.CHANGED_KEY,
-              Kind.SENT_WHOLE,
-              Kind.FOREIGN_KEY_CHECK)
-          && round.formerPrimaries.stream()
-              .flatMap(round::of)
-              .anyMatch(
-                  it ->
-                      finding.table().isEmpty()
-                          || it.workload().tables().contains(finding.table()));
     }
   },
 

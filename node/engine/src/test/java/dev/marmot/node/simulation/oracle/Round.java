@@ -41,7 +41,6 @@ public final class Round {
 
   final Set<WholeUpdate> wholeUpdates = new LinkedHashSet<>();
   final Set<Integer> vacuumed = new HashSet<>();
-  final Set<Integer> formerPrimaries = new HashSet<>();
   final Set<Finding> seenByReaders = new LinkedHashSet<>();
 
   private final Set<Commit> confirmed = new HashSet<>();
@@ -98,11 +97,6 @@ public final class Round {
   /** The node is the only writer during some of this round. */
   public void primary(int node) {
     primaries.add(node);
-  }
-
-  /** All nodes may write from now on; this one was the primary. */
-  public void switchedToAll(int node) {
-    formerPrimaries.add(node);
   }
 
   /** The node loses the right to write without having sent its commits first. */

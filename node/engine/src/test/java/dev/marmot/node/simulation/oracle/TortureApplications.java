@@ -80,7 +80,6 @@ public final class TortureApplications {
       case "confirm" -> marked.forEach(round::confirmed);
       case "stopped" -> round.stopped(node);
       case "primary" -> round.primary(node);
-      case "all" -> round.switchedToAll(node);
       case "fenced" -> round.fenced(node);
       case "whole" -> round.wholeUpdates.add(new Round.WholeUpdate(node, "", ""));
       case "judge" -> {

@@ -1,0 +1,14 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.RowImage;
+import java.util.function.UnaryOperator;
+
+/**
+ * A pending row whose key, or a key that it references, may have been renumbered. Immutable.
+ *
+ * @param from hash of its key before
+ * @param to and afterwards
+ * @param covered the change sets up to this change log row were ordered with the old keys
+ * @param change gives the new keys to a version of the row
+ */
+public record RenumberedRow(long from, long to, long covered, UnaryOperator<RowImage> change) {}
