@@ -45,8 +45,8 @@ final class BlockSql {
 
   static final List<Shared> OBJECTS =
       List.of(
-          view(INSERT, "0 AS tbl,0 AS k,0 AS done"),
-          view(MOVE, "0 AS name,0 AS seq"),
+          view(INSERT, "rootpage AS tbl,rootpage AS k,rootpage AS done"),
+          view(MOVE, "name,rootpage AS seq"),
           trigger(
               "__marmot__log",
               INSERT,
@@ -63,8 +63,10 @@ final class BlockSql {
 
   private BlockSql() {}
 
+  /** Hibernate fails on a column without a declared type, and only a table can lend one. */
   private static Shared view(String name, String columns) {
-    return new Shared("view", name, name, "CREATE VIEW %s AS SELECT %s".formatted(name, columns));
+    String sql = "CREATE VIEW %s AS SELECT %s FROM sqlite_master WHERE 0".formatted(name, columns);
+    return new Shared("view", name, name, sql);
   }
 
   private static Shared trigger(String name, String view, String rest) {

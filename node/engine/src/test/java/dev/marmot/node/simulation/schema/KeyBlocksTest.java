@@ -238,6 +238,16 @@ final class KeyBlocksTest {
     }
   }
 
+  @Test
+  void ownTablesAndViews_declareTheTypeOfEachColumn() throws SQLException {
+    start();
+    step(1, TABLE);
+
+    assertEverywhere(
+        "SELECT s.name,c.name FROM sqlite_schema s,pragma_table_info(s.name) c WHERE s.name GLOB '__marmot*' AND c.type=''",
+        "[]");
+  }
+
   private static String key(Connection file) throws SQLException {
     try (ResultSet key = file.getMetaData().getPrimaryKeys(null, null, "k")) {
       assertThat(key.next()).isTrue();
