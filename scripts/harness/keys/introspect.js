@@ -16,7 +16,8 @@ async function run() {
     // Knex parses the table's text to write that of its copy, which keeps what Marmot has added.
     "knex alters": async (table) => {
       const { sql } = await builder.schema.alterTable(table, (it) => it.text("v").alter()).generateDdlCommands();
-      return sql[0].replace(/_knex_temp_alter\d+/, "copy").replace(/ COLLATE '.*?'| AUTOINCREMENT|["`]/gi, "");
+      return sql[0].replace(/_knex_temp_alter\d+/, "copy")
+        .replace(/\(([^(]+) CoLlAtE '.*?'\)/, "$1").replace(/ AUTOINCREMENT|["`]/gi, "");
     },
     typeorm: async (table) => {
       const { columns, uniques, checks, foreignKeys } = await source.createQueryRunner().getTable(table);

@@ -27,10 +27,15 @@ public final class Autoincrement {
 
   private static String withoutKeyName(String sql) {
     List<SqlTokens.Token> tokens = sql.contains(COLLATE) ? SqlTokens.of(sql) : List.of();
-    for (int at = 0; at + 1 < tokens.size(); at++) {
-      int start = tokens.get(at).start() - 1;
-      if (sql.startsWith(COLLATE, start) && tokens.get(at + 1).value().contains("PRIMARY KEY (")) {
-        return sql.substring(0, start) + sql.substring(tokens.get(at + 1).end());
+    for (int at = 2; at + 2 < tokens.size(); at++) {
+      SqlTokens.Token column = tokens.get(at - 1);
+      if (sql.startsWith(COLLATE, tokens.get(at).start() - 1)
+          && tokens.get(at + 1).value().contains("PRIMARY KEY (")
+          && tokens.get(at - 2).symbol('(')
+          && tokens.get(at + 2).symbol(')')) {
+        return sql.substring(0, tokens.get(at - 2).start())
+            + sql.substring(column.start(), column.end())
+            + sql.substring(tokens.get(at + 2).end());
       }
     }
     return sql;
@@ -71,7 +76,8 @@ public final class Autoincrement {
   /**
    * The same, and a PRIMARY KEY clause repeats itself in the name of a collation, which SQLite
    * ignores for the rowid. sqlite-jdbc takes all between the brackets of the last such text for the
-   * column's name. A comment would do, too, but Knex cannot parse one.
+   * column's name. A comment would do, too, but Knex cannot parse one, nor a collation without
+   * brackets around it.
    */
   public static String withPlainKeyName(String declared) {
     String sql = marked(declared);
@@ -86,9 +92,10 @@ public final class Autoincrement {
     SqlTokens.Token column = tokens.get(at + 3);
     String name =
         tokens.get(at - 2).is("CONSTRAINT") ? "CONSTRAINT " + tokens.get(at - 1).value() + " " : "";
-    return "%s%s'%s'%s"
+    return "%s(%s%s'%s')%s"
         .formatted(
-            sql.substring(0, column.end()),
+            sql.substring(0, column.start()),
+            sql.substring(column.start(), column.end()),
             COLLATE,
             (name + "PRIMARY KEY (" + column.value() + ")").replace("'", "''"),
             sql.substring(column.end()));
