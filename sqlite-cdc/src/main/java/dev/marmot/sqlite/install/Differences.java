@@ -126,11 +126,10 @@ final class Differences implements AutoCloseable {
               + MISSING_CONFLICTS
               + " AS SELECT id FROM "
               + DifferenceSql.SNAPSHOT
-              + ".__marmot_conflict WHERE ("
-              + ConflictKeys.IDENTITY
-              + ") NOT IN (SELECT "
-              + ConflictKeys.IDENTITY
-              + " FROM main.__marmot_conflict)");
+              + ".__marmot_conflict WHERE "
+              + Sql.notIn(
+                  ConflictKeys.IDENTITY,
+                  "SELECT " + ConflictKeys.IDENTITY + " FROM main.__marmot_conflict"));
       Statements.execute(connection, "COMMIT");
       done = true;
     } finally {

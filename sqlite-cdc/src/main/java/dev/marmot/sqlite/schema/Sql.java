@@ -124,4 +124,12 @@ public final class Sql {
     boolean real = upper.contains("REAL") || upper.contains("FLOA") || upper.contains("DOUB");
     return real ? "REAL" : "NUMERIC";
   }
+
+  /**
+   * The condition that no row of a query equals these columns. For several columns, {@code NOT IN}
+   * reads all those rows after each miss, to tell false from NULL.
+   */
+  public static String notIn(String columns, String query) {
+    return "CASE WHEN (" + columns + ") IN (" + query + ") THEN 0 ELSE 1 END";
+  }
 }

@@ -33,9 +33,9 @@ record LoggedKeys(TableSchema table, long after) {
 
   /** The condition that a row of the table is not among them. */
   String without() {
-    return RowReader.keyNames(table).stream()
-        .map(Sql::quote)
-        .collect(Collectors.joining(",", "(", ") NOT IN (" + select() + ")"));
+    return Sql.notIn(
+        RowReader.keyNames(table).stream().map(Sql::quote).collect(Collectors.joining(",")),
+        select());
   }
 
   boolean any(Connection connection) throws SQLException {
