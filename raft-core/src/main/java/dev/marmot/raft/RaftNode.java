@@ -50,6 +50,17 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
   }
 
   /**
+   * Why this node cannot replicate although another server can: its disk hangs, or it is cut off
+   * from a leader. Empty otherwise.
+   */
+  default Optional<String> handicap() {
+    return Optional.empty();
+  }
+
+  /** Whether to sync a small file each second, so that a disk that hangs is noticed at once. */
+  default void probeDisk(boolean on) {}
+
+  /**
    * Everybody in the cluster, as this node's copy of the order log knows; before that, everybody in
    * the options.
    */

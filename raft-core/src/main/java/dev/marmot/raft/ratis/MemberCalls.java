@@ -74,6 +74,7 @@ public final class MemberCalls {
   private final Members members;
   private final StateFile state;
   private final LeadershipGate gate;
+  private final LinkWatch links;
   private final RemovalCheck removal;
   private final Executor worker;
   private final LocalLogs logs;
@@ -94,7 +95,8 @@ public final class MemberCalls {
       RemovalCheck removal,
       Executor worker) {}
 
-  MemberCalls(Parts parts) {
+  MemberCalls(Parts parts, LinkWatch links) {
+    this.links = links;
     this.options = parts.options();
     this.self = options.self();
     this.server = parts.server();
@@ -138,15 +140,15 @@ public final class MemberCalls {
 
   private AliveReply alive() {
     RaftState now = state.state();
-    return AliveReply.newBuilder()
-        .setPeer(now.getPeer())
-        .setMember(now.getMember())
-        .setMayLead(gate.open() && !members.isWitness())
-        .setWitness(members.isWitness())
-        .setDrained(gate.isDrained())
-        .setShards(now.getShards())
-        .setShardsVersion(now.getShardsVersion())
-        .build();
+    return links.describe(
+        AliveReply.newBuilder()
+            .setPeer(now.getPeer())
+            .setMember(now.getMember())
+            .setMayLead(gate.open() && !members.isWitness())
+            .setWitness(members.isWitness())
+            .setDrained(gate.isDrained())
+            .setShards(now.getShards())
+            .setShardsVersion(now.getShardsVersion()));
   }
 
   static PrepareRequest prepare(int shards, RaftState now) {

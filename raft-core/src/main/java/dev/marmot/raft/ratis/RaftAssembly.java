@@ -65,6 +65,7 @@ final class RaftAssembly {
       LocalLogs logs,
       Members members,
       LeadershipGate gate,
+      LinkWatch links,
       Peers peers,
       Gossip gossip,
       Proposer proposer,
@@ -74,6 +75,7 @@ final class RaftAssembly {
       ScheduledThreadPoolExecutor timer,
       ScheduledThreadPoolExecutor worker,
       ScheduledThreadPoolExecutor watch,
+      ScheduledThreadPoolExecutor probe,
       ScheduledThreadPoolExecutor changes) {
     /** How many data shards there are now. */
     int shards() {
@@ -92,6 +94,7 @@ final class RaftAssembly {
       timer.shutdownNow();
       worker.shutdownNow();
       watch.shutdownNow();
+      probe.shutdownNow();
       changes.shutdownNow();
     }
   }
@@ -121,10 +124,14 @@ final class RaftAssembly {
     handlers.putAll(LogCalls.handlers(logs));
     LeadershipGate gate = new LeadershipGate(notToLead, server, groups, logs, copies, timer);
     Leadership leadership = new Leadership(members, copies, logs, gate, timer);
+    ScheduledThreadPoolExecutor probe = newThread("raft-probe");
+    DiskProbe disk = new DiskProbe(options.directory().resolve("probe"), probe);
+    LinkWatch links = new LinkWatch(members, copies, logs, disk, timer);
     MemberCalls groupChanges =
         new MemberCalls(
             new MemberCalls.Parts(
-                options, server, groups, copies, logs, members, state, gate, removal, worker));
+                options, server, groups, copies, logs, members, state, gate, removal, worker),
+            links);
     handlers.putAll(groupChanges.handlers());
     handlers.putAll(leadership.handlers());
     peers.answer(handlers);
@@ -139,6 +146,7 @@ final class RaftAssembly {
         logs,
         members,
         gate,
+        links,
         peers,
         gossip,
         proposer,
@@ -148,6 +156,7 @@ final class RaftAssembly {
         timer,
         worker,
         newThread("raft-watch"),
+        probe,
         newThread("raft-changes"));
   }
 
@@ -206,6 +215,7 @@ final class RaftAssembly {
     now.gossip().start();
     now.gate().start();
     now.leadership().start();
+    now.links().start();
     if (now.members().isWitness()) {
       new WitnessHandover(now.members(), now.copies(), now.logs(), now.timer()).start();
     }

@@ -212,6 +212,16 @@ public final class RatisNode implements RaftNode {
     return room.shortage();
   }
 
+  @Override
+  public Optional<String> handicap() {
+    return Optional.ofNullable(running).flatMap(now -> now.links().handicap());
+  }
+
+  @Override
+  public void probeDisk(boolean on) {
+    Optional.ofNullable(running).ifPresent(now -> now.links().disk().enable(on));
+  }
+
   /** This node leads the order log, and leaders stay where they are until the live nodes change. */
   boolean leadersSettled() {
     Running now = running;

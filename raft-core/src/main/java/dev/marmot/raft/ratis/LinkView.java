@@ -1,0 +1,53 @@
+package dev.marmot.raft.ratis;
+
+import dev.marmot.proto.v1.AliveReply;
+import dev.marmot.raft.NodeId;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What one round of calls says about the links between the voters. Immutable.
+ *
+ * @param replies of the other voters that have answered
+ * @param stalled whether this node's disk does not answer
+ */
+record LinkView(NodeId self, Map<NodeId, AliveReply> replies, boolean stalled) {
+  LinkView {
+    replies = Map.copyOf(replies);
+  }
+
+  /** The voters that this node can call, and that can call it. */
+  private List<NodeId> linked() {
+    return replies.entrySet().stream()
+        .filter(it -> it.getValue().getReachesList().contains(self.value()))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  /** How many voters this node could serve as a leader, besides itself. */
+  int links() {
+    return stalled ? 0 : linked().size();
+  }
+
+  /** The linked voter that could serve the most others, if these are more; a server if one can. */
+  Optional<NodeId> better() {
+    List<NodeId> linked = linked();
+    return replies.entrySet().stream()
+        .filter(it -> linked.contains(it.getKey()) && it.getValue().getLinks() > links())
+        .filter(it -> it.getValue().getMayLead() || it.getValue().getWitness())
+        .min(
+            Comparator.comparingInt((Map.Entry<NodeId, AliveReply> it) -> -it.getValue().getLinks())
+                .thenComparing(it -> it.getValue().getWitness())
+                .thenComparing(Map.Entry::getKey))
+        .map(Map.Entry::getKey);
+  }
+
+  /** Whether another server has a working disk and knows the leaders of all logs. */
+  boolean anotherServerWorks() {
+    return replies.values().stream()
+        .anyMatch(it -> it.getKnowsLeaders() && it.getLinks() > 0 && !it.getWitness());
+  }
+}
