@@ -48,6 +48,19 @@ groups:
         annotations:
           summary: "Rows got other keys than the application was told"
           description: "`marmot conflicts --reason RENUMBERED` shows them. A statement has overrun its key block."
+      - alert: MarmotApplicationUnhealthy
+        expr: marmot_application_running - marmot_application_healthy > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The application on {{ $labels.instance }} does not pass its health check"
+          description: "It is still starting, or it hangs. See its output and `marmot status`."
+      - alert: MarmotApplicationFails
+        expr: increase(marmot_application_failures_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The application on {{ $labels.instance }} has exited or hung"
+          description: "Marmot has restarted it. See its output and `marmot status`."
       - alert: MarmotRolledBack
         expr: marmot_rolled_back_rows_total > 0
         labels: {severity: warning}

@@ -196,6 +196,7 @@ final class Assembly {
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
+    node.primaries().awaitLeftOutRows(leftOut::compareRebuilds);
     RegularVerify verify = verify(raft, replicator, opened.readings());
     NodeHealth health =
         parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify, meters)));

@@ -245,7 +245,8 @@ public final class MergeState {
           lastWarnings.putAll(warnings);
           if (images != null) {
             images.committed(
-                new BeforeImages.Commit(state, policy, rows, lost, rebased, renumbered, invalidates));
+                new BeforeImages.Commit(
+                    state, policy, rows, lost, rebased, renumbered, invalidates));
           }
           return true;
         };

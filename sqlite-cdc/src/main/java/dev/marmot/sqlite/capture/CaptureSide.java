@@ -67,6 +67,7 @@ public final class CaptureSide implements AutoCloseable {
   private final Map<String, Long> keysWithNull = new ConcurrentHashMap<>();
   private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
   private volatile long seqFloor;
+  private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
   private volatile BooleanSupplier sendsDocuments = () -> false;
   private long newestVersion = -1;
   private long newest;
@@ -146,6 +147,11 @@ public final class CaptureSide implements AutoCloseable {
   /** How many rows are too large to be sent. Thread-safe. */
   public int heldBack() {
     return heldBack.count();
+  }
+
+  /** The last one that a capture has met. Thread-safe. */
+  public Optional<OversizedWrite> lastOversized() {
+    return lastOversized;
   }
 
   /** Newest row of the change log that was ever read. Thread-safe. */
@@ -278,6 +284,9 @@ public final class CaptureSide implements AutoCloseable {
       long large = row == null ? 0 : row.tooLarge(); // its bytes
       if (large > 0 && !changed.withdrawn()) {
         tooLarge.add(heldBack(entry.getKey(), changed, large));
+        lastOversized =
+            Optional.of(
+                new OversizedWrite(changed.table().name(), changed.key(), large, changed.seq()));
         maxSeq = changed.seq();
         continue;
       }

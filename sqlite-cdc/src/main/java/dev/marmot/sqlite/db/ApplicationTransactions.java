@@ -64,6 +64,7 @@ public final class ApplicationTransactions {
   private long waitingAt;
   private long suspendedUntil;
   private volatile @Nullable WriteTurn applying;
+  private BooleanSupplier heldUp = () -> false;
   private volatile Runnable lastCheck = () -> {};
   private volatile ToIntFunction<IntSupplier> withoutSnapshot = IntSupplier::getAsInt;
 
@@ -74,6 +75,7 @@ public final class ApplicationTransactions {
         System::nanoTime,
         () -> EMBEDDED.contains(database),
         () -> SqliteCopies.check(database));
+    this.heldUp = WaitingClients.of(database)::areHeldUp;
   }
 
   ApplicationTransactions(Supplier<WalLocks> locks, LongSupplier nanos) {
@@ -127,6 +129,11 @@ public final class ApplicationTransactions {
    */
   public WriteTurn turn(boolean migrating) {
     return new WriteTurn(this, migrating);
+  }
+
+  /** See {@link WaitingClients#areHeldUp}. */
+  public boolean holdsUpClients() {
+    return heldUp.getAsBoolean();
   }
 
   /** Whether a commit now could fail a transaction of the application. */
@@ -202,8 +209,9 @@ public final class ApplicationTransactions {
     }
     observedAt = now;
     logModified = held.logModified();
+    Duration limit = holdsUpClients() ? WaitingClients.PATIENCE : LIMIT;
     if (!readers.isEmpty()
-        && (commits >= OUTDATING_COMMITS || now - readingSince >= LIMIT.toNanos())) {
+        && (commits >= OUTDATING_COMMITS || now - readingSince >= limit.toNanos())) {
       log.atInfo().addKeyValue("processes", readers).log("not waiting for long-running readers");
       longRunning.addAll(readers);
       readers = Set.of();

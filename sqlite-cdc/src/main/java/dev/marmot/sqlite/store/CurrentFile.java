@@ -7,6 +7,8 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.DatabaseFileException;
+import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.capture.FirstTables;
 import dev.marmot.sqlite.install.Restoration;
@@ -156,10 +158,27 @@ final class CurrentFile implements AutoCloseable {
         () -> {
           Placeholder from = placeholder;
           if (from != null) {
-            first.sides().watch().run("open " + from.database(), () -> moveFrom(from));
+            first.sides().watch().run("open " + from.database(), () -> moveWhenUnlocked(from));
           }
           return true;
         });
+  }
+
+  /** The application may go on migrating at any step, which is no fault of this node. */
+  private void moveWhenUnlocked(Placeholder from) throws SQLException, IOException {
+    String what = "open " + from.database();
+    while (placeholder != null) {
+      try {
+        moveFrom(from);
+      } catch (SQLException e) {
+        Waiting.orThrow(e, what);
+      } catch (DatabaseFileException e) {
+        if (!(e.getCause() instanceof SQLException cause && SqliteError.isBusy(cause))) {
+          throw e;
+        }
+        Waiting.orThrow(cause, what);
+      }
+    }
   }
 
   private void moveFrom(Placeholder from) throws SQLException, IOException {

@@ -100,6 +100,11 @@ public final class SchemaView implements SchemaPreview {
     return watch().map(known -> known.known().ordered().changes().size()).orElse(0);
   }
 
+  /** See {@link MigrationWatch#unwatchedRebuilds}. */
+  public int unwatchedRebuilds() {
+    return watch().map(MigrationWatch::unwatchedRebuilds).orElse(0);
+  }
+
   /** Texts that gave way to others, from this position on. */
   public List<LoggedConflict> conflicts(long position) {
     return current

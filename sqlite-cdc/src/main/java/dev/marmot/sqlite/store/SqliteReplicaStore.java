@@ -23,6 +23,7 @@ import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CommitWatch;
+import dev.marmot.sqlite.capture.OversizedWrite;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
@@ -312,6 +313,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public int heldBackRows() {
     return sides().capture().heldBack();
+  }
+
+  /** The last one that a capture has met. Thread-safe. */
+  public Optional<OversizedWrite> lastOversizedWrite() {
+    return sides().capture().lastOversized();
   }
 
   @Override

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot drain}. Confined to the main thread. */
 @Command(
     description =
-        "Moves all leaders off a node for maintenance. The node stays drained until it"
+        "Moves all leaders, and the primary role, off a node for maintenance. The node stays drained until it"
             + " restarts or you run `marmot rebalance`.",
     mixinStandardHelpOptions = true)
 final class DrainCommand extends ReplyCommand {
@@ -27,7 +27,7 @@ final class DrainCommand extends ReplyCommand {
   ExitCode run() {
     int which = node.isEmpty() ? 0 : Numbers.node("node", node);
     DrainRequest request = DrainRequest.newBuilder().setNode(which).build();
-    DrainReply reply = node().change(stub -> stub.drain(request));
+    DrainReply reply = node().change(PrimaryCommand.CHANGED_WITHIN, stub -> stub.drain(request));
     tell(
         reply,
         "n" + reply.getNode() + " leads nothing until it restarts or you run `marmot rebalance`");

@@ -13,6 +13,7 @@ final class Hangup {
   /** Does something at each signal; a failure is logged, and the node goes on as it was. */
   static void onSignal(Runnable reload) {
     Signals.replace("HUP", () -> run(reload));
+    Signals.replace("URG", () -> run(reload)); // does not reach the application of --exec
   }
 
   private static void run(Runnable reload) {

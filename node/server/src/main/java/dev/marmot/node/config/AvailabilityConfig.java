@@ -24,10 +24,11 @@ public record AvailabilityConfig(
   }
 
   static AvailabilityConfig read(ConfigValues values) {
+    Optional<ProxyConfig> proxy = ProxyConfig.read(values);
     return new AvailabilityConfig(
         ElectionConfig.read(values),
         MembershipConfig.read(values),
-        ExecConfig.read(values),
-        ProxyConfig.read(values));
+        ExecConfig.read(values, proxy),
+        proxy);
   }
 }

@@ -13,8 +13,10 @@ import java.util.Set;
  * @param command a shell command line; may hold secrets
  * @param grace how long the application may take to exit at a handover or shutdown
  * @param passed variables that the application gets although they are Marmot's
+ * @param health empty if only its process is watched
  */
-public record ExecConfig(String command, Duration grace, Set<String> passed) {
+public record ExecConfig(
+    String command, Duration grace, Set<String> passed, Optional<HealthConfig> health) {
   /** The option that holds the command. */
   public static final String OPTION = "exec";
 
@@ -41,16 +43,18 @@ public record ExecConfig(String command, Duration grace, Set<String> passed) {
         "exec-env",
         "NAME,...",
         "Pass these to the application; by default it inherits neither AUTH_KEY nor MARMOT_*.");
+    HealthConfig.describe(spec);
   }
 
-  static Optional<ExecConfig> read(ConfigValues values) {
+  static Optional<ExecConfig> read(ConfigValues values, Optional<ProxyConfig> proxy) {
+    Optional<HealthConfig> health = HealthConfig.read(values, proxy.map(ProxyConfig::application));
     Duration grace = values.read("exec-grace", ExecConfig::grace).orElse(DEFAULT_GRACE);
     Set<String> passed = values.read("exec-env", ExecConfig::names).orElse(Set.of());
     Optional<String> command = values.given(OPTION);
     if (command.filter(text -> text.isEmpty() || text.indexOf(0) >= 0).isPresent()) {
       values.fault(OPTION, "must be a command line, such as 'gitea web'", "");
     }
-    return command.map(text -> new ExecConfig(text, grace, passed));
+    return command.map(text -> new ExecConfig(text, grace, passed, health));
   }
 
   private static Duration grace(String text) {

@@ -1,6 +1,7 @@
 package dev.marmot.node.exec;
 
 import dev.marmot.node.config.ExecConfig;
+import dev.marmot.node.config.HealthConfig;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The command line of the application, and the environment in which it starts. Immutable. */
@@ -61,6 +63,10 @@ public final class ApplicationCommand {
 
   NodeId self() {
     return self;
+  }
+
+  Optional<HealthConfig> health() {
+    return config.health();
   }
 
   Duration grace() {

@@ -34,6 +34,11 @@ final class RestartPolicy {
     return doubled(firstDelay, failures++, LONGEST_DELAY);
   }
 
+  /** Call before {@link #failed} for a run that hung. It took long, so it counts twice. */
+  void hung() {
+    failuresInTerm++;
+  }
+
   /** Failures since the last stable run. */
   int failures() {
     return failures;

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class Supervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
   private static final long TICK_MILLIS = 100;
+  private static final Duration USUAL_START = Duration.ofSeconds(30);
 
   private final ApplicationCommand command;
   private final WriteAccess access;
@@ -38,6 +40,7 @@ public final class Supervisor implements AutoCloseable {
 
   private volatile @Nullable ApplicationRun run;
   private volatile @Nullable String warning;
+  private volatile boolean silent;
   private volatile String stopSignal = "TERM";
   private volatile boolean closed;
   private volatile boolean ended;
@@ -48,6 +51,7 @@ public final class Supervisor implements AutoCloseable {
   private @Nullable View granted;
 
   private @Nullable CompletableFuture<Void> steppingDown;
+  private Optional<HealthCheck> health = Optional.empty();
   private long nextStart = System.nanoTime();
   private long warnUntil;
 
@@ -84,7 +88,9 @@ public final class Supervisor implements AutoCloseable {
 
   /** For the status: the last failure, until a run has lasted. */
   public List<String> warnings() {
-    return Stream.ofNullable(warning).toList();
+    return Stream.of(warning, silent ? "the application does not pass its health check" : null)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /**
@@ -199,6 +205,8 @@ public final class Supervisor implements AutoCloseable {
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
+      health = command.health().map(HealthCheck::new);
+      health.ifPresent(HealthCheck::start);
       meters.running(true);
       log.atInfo()
           .addKeyValue("pid", started.pid())
@@ -210,17 +218,25 @@ public final class Supervisor implements AutoCloseable {
   }
 
   private void watch(ApplicationRun current) throws InterruptedException {
+    Optional<String> hang = health.flatMap(HealthCheck::failure);
+    if (hang.isPresent()) {
+      stop("health check failed");
+      policy.hung();
+      failed(hang.get(), "see its output");
+      return;
+    }
     if (current.isIntact()) {
       current.renewDeadline();
-      policy.running(current.age());
+      boolean healthy = health.map(HealthCheck::isHealthy).orElse(true);
+      meters.healthy(healthy);
+      silent = !healthy && current.age().compareTo(USUAL_START) > 0;
+      policy.running(health.map(HealthCheck::healthyFor).orElseGet(current::age));
       if (policy.failures() == 0) {
         warning = null;
       }
       return;
     }
-    Ending ending = current.stop("TERM", command.grace());
-    run = null;
-    meters.running(false);
+    Ending ending = end(current, "TERM");
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case WATCHDOG_LOST -> failed("was killed because its watchdog process exited");
@@ -234,9 +250,7 @@ public final class Supervisor implements AutoCloseable {
       return;
     }
     log.atInfo().addKeyValue("reason", reason).log("stopping the application");
-    Ending ending = current.stop(stopSignal, command.grace());
-    run = null;
-    meters.running(false);
+    Ending ending = end(current, stopSignal);
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case KILLED ->
@@ -248,6 +262,16 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
+  private Ending end(ApplicationRun current, String signal) throws InterruptedException {
+    health.ifPresent(HealthCheck::close);
+    Ending ending = current.stop(signal, command.grace());
+    run = null;
+    silent = false;
+    meters.running(false);
+    meters.healthy(false);
+    return ending;
+  }
+
   private static void logExpiry() {
     log.atWarn()
         .log(
@@ -255,10 +279,13 @@ public final class Supervisor implements AutoCloseable {
   }
 
   private void failed(String how) {
+    failed(how, "see its output, and make sure that it stays in the foreground");
+  }
+
+  private void failed(String how, String remedy) {
     Duration delay = policy.failed();
     String text =
-        "the application %s (failure %d in a row); see its output, and make sure that it stays in the foreground"
-            .formatted(how, policy.failures());
+        "the application %s (failure %d in a row); %s".formatted(how, policy.failures(), remedy);
     log.atWarn().addKeyValue("restartMillis", delay.toMillis()).log(text);
     warning = text;
     meters.failed();

@@ -7,6 +7,7 @@ import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.Optional;
@@ -26,6 +27,9 @@ final class Fitness {
   /** Entries that take a noticeable time to apply. */
   private static final long LAG = 1_000;
 
+  /** For so long a standby may apply nothing although entries wait. */
+  private static final long STALL_MILLIS = 2_000;
+
   private final int self;
   private final Candidacy candidacy;
   private final Replicator replicator;
@@ -35,6 +39,8 @@ final class Fitness {
   private volatile long startedAt = -1;
   private volatile long pausedUntil;
   private volatile long workedAt = Lease.now();
+  private volatile long appliedAt = Lease.now();
+  private volatile long applied;
 
   Fitness(
       int self,
@@ -101,7 +107,7 @@ final class Fitness {
         || Lease.now() - workedAt > ERROR_MILLIS) {
       return Optional.of("it does not replicate");
     }
-    return raft.shortage();
+    return raft.shortage().or(raft::handicap);
   }
 
   /** What makes a primary hand over. */
@@ -124,7 +130,25 @@ final class Fitness {
     } else if (Lease.now() < pausedUntil) {
       return Optional.of("it has just stepped down");
     }
-    return replicator.hold().state().or(replicator.breaker()::state).or(replicator::error);
+    return replicator
+        .hold()
+        .state()
+        .or(replicator.breaker()::state)
+        .or(replicator::error)
+        .or(this::stall);
+  }
+
+  /** Why a standby could not apply its own term, also if it has been elected already. */
+  Optional<String> stall() {
+    ReplicaState state = replicator.state();
+    boolean standby = state.writers().hasPrimary() && state.writers().primary() != self;
+    if (!standby || state.position() != applied || replicator.appliedAll() || awaitsPrimary()) {
+      applied = state.position();
+      appliedAt = Lease.now();
+    }
+    return Lease.now() - appliedAt > STALL_MILLIS
+        ? Optional.of("it applies nothing, as when another process has its write lock")
+        : Optional.empty();
   }
 
   Candidate.Builder candidate(Set<Integer> voters) {

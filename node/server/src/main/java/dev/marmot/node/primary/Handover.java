@@ -3,7 +3,6 @@ package dev.marmot.node.primary;
 import com.google.protobuf.Empty;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
@@ -46,13 +45,13 @@ final class Handover {
 
   private final RoleKeeper role;
   private final RaftNode raft;
-  private final Replicator replicator;
+  private final Confirmations confirmations;
   private final SqliteReplicaStore store;
 
-  Handover(RoleKeeper role, RaftNode raft, Replicator replicator, SqliteReplicaStore store) {
+  Handover(RoleKeeper role, RaftNode raft, Confirmations confirmations, SqliteReplicaStore store) {
     this.role = role;
     this.raft = raft;
-    this.replicator = replicator;
+    this.confirmations = confirmations;
     this.store = store;
   }
 
@@ -146,7 +145,7 @@ final class Handover {
 
   private void send(Duration limit) {
     get(
-        replicator.flush(),
+        confirmations.begin().confirm(),
         limit,
         "the last commits of node %d are not on a majority".formatted(role.self));
   }

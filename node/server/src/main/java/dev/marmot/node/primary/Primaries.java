@@ -15,6 +15,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.db.WaitingClients;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.Comparator;
@@ -39,7 +40,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   private final ElectionConfig config;
   private final Replicator replicator;
-  private final SqliteReplicaStore store;
+  private final Confirmations confirmations;
   private final LeaseVoter voter;
   private final BooleanSupplier allowed;
   private final RoleKeeper role;
@@ -83,11 +84,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
       BooleanSupplier allowed) {
     this.config = node.availability().election();
     this.replicator = replicator;
-    this.store = store;
+    this.confirmations = new Confirmations(replicator, store, WaitingClients.of(node.database()));
     this.voter = voter;
     this.allowed = allowed;
     this.role = new RoleKeeper(node, replicator, store, raft, voter);
-    this.handover = new Handover(role, raft, replicator, store);
+    this.handover = new Handover(role, raft, confirmations, store);
     this.writers = new WriterSwitch(role, handover, raft);
     this.jobs = JobThread.open(node.self() + "-handover");
   }
@@ -200,7 +201,12 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   /** Has a node hand over before it is removed, if it is the primary and another can take over. */
   public CompletionStage<Void> vacate(int node) {
-    if (node != voter.known().primary() || node == role.self) {
+    return node == role.self ? CompletableFuture.completedFuture(null) : moveAway(node);
+  }
+
+  /** Has a node hand over, if it is the primary and another can take over. */
+  public CompletionStage<Void> moveAway(int node) {
+    if (node != voter.known().primary()) {
       return CompletableFuture.completedFuture(null);
     }
     return handover
@@ -303,21 +309,16 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   @Override
   public Receipt begin() {
-    BooleanSupplier receipt = replicator.receipt();
-    int oversized = store.heldBackRows();
-    return () ->
-        replicator
-            .flush(receipt)
-            .toCompletableFuture()
-            .thenApply(
-                position -> {
-                  if (store.heldBackRows() > oversized) {
-                    throw new ControlException(
-                        Kind.FAILED,
-                        "cannot replicate a row: it is larger than --max-row-bytes; see `marmot held`");
-                  }
-                  return position;
-                });
+    return confirmations.begin();
+  }
+
+  /**
+   * Sets what a confirmation or a handover waits for after a migration.
+   *
+   * @param comparison completes when the rows that it has left out are logged; empty if they are
+   */
+  public void awaitLeftOutRows(Supplier<Optional<CompletableFuture<?>>> comparison) {
+    confirmations.await(comparison);
   }
 
   @Override

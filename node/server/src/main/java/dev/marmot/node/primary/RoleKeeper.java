@@ -97,8 +97,9 @@ final class RoleKeeper implements AutoCloseable {
 
   private long step() {
     WriterTerm term = term();
+    raft.probeDisk(term.hasPrimary());
     Set<Integer> voters = fitness.voters();
-    boolean sound = fitness.fault().isEmpty();
+    boolean sound = fitness.fault().or(fitness::stall).isEmpty();
     Candidate.Builder own = fitness.candidate(voters);
     if (leaving) {
       own.setObstacle(STOPPING);

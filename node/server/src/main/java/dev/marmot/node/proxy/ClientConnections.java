@@ -3,9 +3,11 @@ package dev.marmot.node.proxy;
 import dev.marmot.node.config.ProxyConfig;
 import io.vertx.core.http.HttpConnection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +20,9 @@ final class ClientConnections {
 
   /** Since when, oldest first. A head that trickles in does not count as activity. */
   private final Map<HttpConnection, Long> idle = new LinkedHashMap<>();
+
+  /** Their clients send nothing more. */
+  private final Set<HttpConnection> halfClosed = new HashSet<>();
 
   ClientConnections(ProxyConfig.Bounds bounds) {
     this.bounds = bounds;
@@ -49,11 +54,24 @@ final class ClientConnections {
   void end(HttpConnection connection) {
     if (Objects.equals(requests.computeIfPresent(connection, (key, count) -> count - 1), 0)) {
       idle.put(connection, System.nanoTime());
+      if (halfClosed.contains(connection)) {
+        close(connection);
+      }
+    }
+  }
+
+  /** The client may still wait for its responses (RFC 9112, section 9.6). */
+  void halfClosed(HttpConnection connection) {
+    if (requests.getOrDefault(connection, 0) == 0) {
+      close(connection);
+    } else {
+      halfClosed.add(connection);
     }
   }
 
   void forget(HttpConnection connection) {
     requests.remove(connection);
+    halfClosed.remove(connection);
     idle.remove(connection);
   }
 

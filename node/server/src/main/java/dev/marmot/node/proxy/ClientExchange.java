@@ -6,6 +6,7 @@ import dev.marmot.proto.v1.ProxyRequest;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.NetSocket;
@@ -195,6 +196,13 @@ final class ClientExchange {
       interrupt(
           awaitingClient ? REQUEST_TIMEOUT : GATEWAY_TIMEOUT,
           awaitingClient ? "the client stopped sending" : "the application did not answer in time");
+    }
+  }
+
+  /** That looks like a client that is gone, and a stream would not find out by itself. */
+  void halfClosed(HttpConnection connection) {
+    if (endless && connection.equals(request.connection())) {
+      disconnect(new IOException("the client closed the connection"));
     }
   }
 

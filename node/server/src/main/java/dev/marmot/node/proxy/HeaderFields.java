@@ -15,6 +15,7 @@ final class HeaderFields {
   static final String POSITION = "Marmot-Position";
   static final String POSITION_COOKIE = "marmot-position";
   static final int SWITCHING_PROTOCOLS = 101;
+  private static final int UPGRADE_REQUIRED = 426;
 
   /**
    * RFC 9110, sections 7.6.1 and 11.7. Trailer fields are not forwarded, so neither is their
@@ -44,6 +45,16 @@ final class HeaderFields {
       if (!HOP_BY_HOP.contains(name) && !named.contains(name)) {
         kept.add(field(header.getKey(), header.getValue()));
       }
+    }
+    return kept;
+  }
+
+  /** The same of a response. A 426 must name the protocol (RFC 9110, section 15.5.22). */
+  static List<ProxyHeader> ofResponse(int status, MultiMap headers) {
+    List<ProxyHeader> kept = endToEnd(headers);
+    if (status == UPGRADE_REQUIRED && headers.contains("Upgrade")) {
+      headers.getAll("Upgrade").forEach(protocol -> kept.add(field("Upgrade", protocol)));
+      kept.add(field("Connection", "Upgrade"));
     }
     return kept;
   }

@@ -10,6 +10,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.vertx.core.Future;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
@@ -138,10 +139,20 @@ public final class HttpProxy implements AutoCloseable {
   private Future<HttpServer> listen(String host) {
     var unused = loop.vertx().setPeriodic(SWEEP_MILLIS, id -> sweep());
     return server
-        .connectionHandler(connections::accept)
+        .connectionHandler(this::accept)
         .exceptionHandler(ClientConnections::broken)
         .requestHandler(this::handle)
         .listen(SocketAddress.inetSocketAddress(config.listen().port(), host));
+  }
+
+  private void accept(HttpConnection connection) {
+    connections.accept(connection);
+    MessageFilter.forRequests(
+        connection,
+        () -> {
+          connections.halfClosed(connection);
+          List.copyOf(exchanges).forEach(exchange -> exchange.halfClosed(connection));
+        });
   }
 
   private void handle(HttpServerRequest request) {

@@ -2,10 +2,12 @@ package dev.marmot.node.proxy;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ProxyConfig;
+import dev.marmot.node.control.ControlException;
 import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.proto.v1.ProxyRequest;
+import dev.marmot.raft.Failures;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.http.HttpClient;
@@ -83,6 +85,7 @@ final class LocalApplication {
    */
   private static void connected(HttpConnection connection) {
     BodyMemory.limitReads(connection);
+    MessageFilter.forResponses(connection);
     connection.exceptionHandler(
         why ->
             log.atDebug()
@@ -150,10 +153,13 @@ final class LocalApplication {
         .recover(
             failure ->
                 Future.failedFuture(
-                    ProxyFault.unknown(
-                        ProxyFault.UNAVAILABLE,
-                        "a majority of the nodes has not confirmed the application's commits",
-                        failure)));
+                    ProxyFault.unknown(ProxyFault.UNAVAILABLE, unconfirmed(failure), failure)));
+  }
+
+  private static String unconfirmed(Throwable failure) {
+    return Failures.root(failure) instanceof ControlException refusal
+        ? String.valueOf(refusal.getMessage())
+        : "a majority of the nodes has not confirmed the application's commits";
   }
 
   /** An exchange has turned out to have no foreseeable end. */

@@ -13,6 +13,8 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.net.impl.ConnectionBase;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** An exchange with this node's application. No byte of the response leaves it unconfirmed. */
@@ -117,14 +119,12 @@ final class LocalExchange implements Exchange {
                 body.fail(failure);
               }
             });
-    if (status < FIRST_FINAL_STATUS
-        && !upgraded) { // Vert.x would give the final response to the next request
+    Optional<String> unsupported = unsupported(response);
+    if (unsupported.isPresent()) {
       var unused = response.request().connection().close();
       head.tryFail(
           ProxyFault.unknown(
-              ProxyFault.BAD_GATEWAY,
-              "the application sent the unsupported status " + status,
-              null));
+              ProxyFault.BAD_GATEWAY, "the application sent " + unsupported.get(), null));
       return;
     }
     response
@@ -136,11 +136,22 @@ final class LocalExchange implements Exchange {
         ProxyResponse.newBuilder()
             .setStatus(status)
             .setReason(response.statusMessage())
-            .addAllHeaders(HeaderFields.endToEnd(response.headers()))
+            .addAllHeaders(HeaderFields.ofResponse(status, response.headers()))
             .build());
     if (isEndless()) {
       application.stopAwaiting(this);
     }
+  }
+
+  /** The proxy has asked for neither (RFC 9110, sections 7.8 and 10.1.4). */
+  private Optional<String> unsupported(HttpClientResponse response) {
+    if (response.statusCode() < FIRST_FINAL_STATUS && !upgraded) {
+      return Optional.of("the unsupported status " + response.statusCode());
+    }
+    return Set.of("chunked", "identity")
+            .containsAll(HeaderFields.tokens(response.headers(), "Transfer-Encoding"))
+        ? Optional.empty()
+        : Optional.of("a transfer coding other than chunked, in place of a Content-Encoding");
   }
 
   @Override

@@ -13,6 +13,8 @@ import dev.marmot.sqlite.store.SchemaView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,9 @@ public final class LeftOutRows implements AutoCloseable {
 
   private long dueNanos = System.nanoTime();
 
+  /** So many {@link SchemaView#unwatchedRebuilds} were compared with the nodes that answered. */
+  private volatile int rebuilds;
+
   public LeftOutRows(RaftNode raft, NodeId self, Replicator replicator, SchemaView schema) {
     this.raft = raft;
     this.self = self;
@@ -53,6 +58,30 @@ public final class LeftOutRows implements AutoCloseable {
 
   public void start() {
     JobThread.repeat(thread, "looking for rows that were left out", LOOK, LOOK, this::look);
+  }
+
+  /**
+   * Compares at once, if a rebuild has not been compared yet. Its missing rows would otherwise come
+   * back after a failover.
+   */
+  public Optional<CompletableFuture<?>> compareRebuilds() {
+    int wanted = schema.unwatchedRebuilds();
+    return wanted <= rebuilds
+        ? Optional.empty()
+        : Optional.of(CompletableFuture.runAsync(() -> compareUpTo(wanted), thread));
+  }
+
+  private void compareUpTo(int wanted) {
+    try {
+      if (wanted > rebuilds) {
+        var unused = compare();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
+    } catch (ExecutionException e) {
+      throw new CompletionException(e);
+    }
   }
 
   private void look() {
@@ -75,6 +104,7 @@ public final class LeftOutRows implements AutoCloseable {
 
   /** Returns whether all nodes have answered, and none has such a row any more. */
   private boolean compare() throws ExecutionException, InterruptedException {
+    int known = schema.unwatchedRebuilds();
     replicator.flush().toCompletableFuture().get(); // the rebuild, and the rows that it has kept
     int made = schema.made();
     List<UncertainTable> tables = schema.uncertain();
@@ -96,6 +126,7 @@ public final class LeftOutRows implements AutoCloseable {
       tables.stream()
           .filter(table -> round.having(table.name()).contains(self.value()))
           .forEach(table -> settle(table, round));
+      rebuilds = known;
     }
     return schema.uncertain().isEmpty();
   }

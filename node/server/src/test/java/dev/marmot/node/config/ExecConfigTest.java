@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +31,10 @@ class ExecConfigTest {
     assertThat(config.availability().exec())
         .contains(
             new ExecConfig(
-                "serve --password=hunter2", Duration.ofSeconds(5), Set.of("AUTH_KEY", "B")));
+                "serve --password=hunter2",
+                Duration.ofSeconds(5),
+                Set.of("AUTH_KEY", "B"),
+                Optional.empty()));
     assertThat(config.options()).containsEntry("exec", "set");
     assertThat(config.toString()).doesNotContain("hunter2");
   }

@@ -3,13 +3,19 @@ package dev.marmot.node.exec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
+import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ExecConfig;
+import dev.marmot.node.config.HealthConfig;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.raft.NodeId;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,6 +46,7 @@ class SupervisorTest {
   private static final String FAILING = "echo $$ >>starts; exit 7";
 
   @TempDir Path folder = Path.of("");
+  private Optional<HealthConfig> health = Optional.empty();
   private final ScriptedAccess access = new ScriptedAccess();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final ApplicationMeters meters = new ApplicationMeters(registry);
@@ -233,6 +240,58 @@ class SupervisorTest {
   }
 
   @Test
+  void applicationThatNeverAnswers_isRestartedOnceAndThenHandedOver() throws IOException {
+    access.hasSuccessor = true;
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      health = health(silent.getLocalPort(), Optional.empty(), Duration.ofMillis(500));
+      supervise(POLITE);
+      access.become(WriterRole.PRIMARY, 1, true);
+
+      until(() -> access.view().role() == WriterRole.STANDBY);
+    }
+
+    assertThat(registry.get("marmot.application.failures").counter().count()).isEqualTo(2);
+    assertThat(supervisor.warnings()).singleElement().asString().contains("--exec-startup");
+  }
+
+  @Test
+  void serverErrors_countOnlyAtAHealthPath() throws Exception {
+    AtomicInteger status = new AtomicInteger(200);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          boolean atPath = exchange.getRequestURI().getPath().equals("/up");
+          exchange.sendResponseHeaders(atPath ? status.get() : 501, -1);
+          exchange.close();
+        });
+    server.start();
+    int port = server.getAddress().getPort();
+    try (HealthCheck any =
+        new HealthCheck(health(port, Optional.empty(), Duration.ofHours(1)).orElseThrow())) {
+      any.start();
+      until(any::isHealthy);
+      health = health(port, Optional.of("/up"), Duration.ofHours(1));
+      supervise(POLITE);
+      access.become(WriterRole.PRIMARY, 1, true);
+      until(() -> registry.get("marmot.application.healthy").gauge().value() == 1);
+      status.set(503);
+
+      started(2);
+
+      assertThat(supervisor.warnings()).singleElement().asString().contains("(status 503)");
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  private static Optional<HealthConfig> health(int port, Optional<String> path, Duration startup) {
+    return Optional.of(
+        new HealthConfig(new Address("127.0.0.1", port), path, Duration.ofSeconds(2), startup));
+  }
+
+  @Test
   void failingApplication_isRetriedWhenNoNodeTakesOver() {
     supervise(FAILING);
     access.become(WriterRole.PRIMARY, 1, true);
@@ -269,7 +328,8 @@ class SupervisorTest {
 
   private ApplicationCommand command(String script, Duration grace) {
     return new ApplicationCommand(
-        new ExecConfig("cd '%s'; %s".formatted(folder, script), grace, Set.of("MARMOT_USER")),
+        new ExecConfig(
+            "cd '%s'; %s".formatted(folder, script), grace, Set.of("MARMOT_USER"), health),
         new NodeId(2),
         folder.resolve("app.db"));
   }

@@ -31,6 +31,11 @@ final class HttpSocket implements AutoCloseable {
     return this;
   }
 
+  HttpSocket endOutput() throws IOException {
+    socket.shutdownOutput();
+    return this;
+  }
+
   String until(String end) throws IOException {
     StringBuilder text = new StringBuilder();
     while (!text.toString().endsWith(end)) {

@@ -302,14 +302,44 @@ class ProxyHttpTest {
   }
 
   @Test
-  void unknownInterimResponse_closesTheConnection_soThatNoOtherClientGetsTheFinalOne()
-      throws Exception {
+  void interimResponses_areDropped() throws Exception {
     Proxied node = nodes.add(Map.of());
     HttpSocket client = node.request(GET);
+    node.answer("HTTP/1.1 102 Processing\n\nHTTP/1.1 103 Early Hints\nLink: </a>\n\n" + OK);
+    assertThat(client.message()).startsWith("HTTP/1.1 200").endsWith("ok");
+  }
+
+  @Test
+  void closeInAList_endsEitherConnection() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    HttpSocket client = node.request("GET / HTTP/1.1\nHost: a\nConnection: TE, Close\n\n");
     HttpSocket application = node.accept();
     application.head();
-    application.send("HTTP/1.1 102 Processing\n\n");
-    assertThat(client.message()).startsWith("HTTP/1.1 502");
+    application.send("HTTP/1.1 200 OK\nConnection: Upgrade, close\nContent-Length: 2\n\nok");
+    assertThat(client.rest()).containsIgnoringCase("connection: close").endsWith("ok");
     assertThat(application.rest()).isEmpty();
+  }
+
+  @Test
+  void halfClosedClient_getsItsResponse() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    HttpSocket client = node.request(GET).endOutput();
+    HttpSocket application = node.accept();
+    application.head();
+    assertThat(client.isQuiet()).isTrue();
+    application.send(OK);
+    assertThat(client.rest()).endsWith("ok");
+  }
+
+  @Test
+  void upgradeRequired_namesItsProtocol_andOtherCodingsAreRefused() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    HttpSocket client = node.request(GET);
+    node.answer(
+        "HTTP/1.1 426 No\nUpgrade: websocket\nConnection: upgrade, close\nContent-Length: 0\n\n");
+    assertThat(client.message()).contains("Upgrade: websocket\n", "Connection: Upgrade\n");
+    client.send(GET);
+    node.answer("HTTP/1.1 200 OK\nTransfer-Encoding: gzip, chunked\n\n2\nxx\n0\n\n");
+    assertThat(client.message()).startsWith("HTTP/1.1 502").contains("transfer coding");
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.ImmutableFile;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.WaitingClients;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,9 +51,10 @@ public final class FirstTables {
 
   /** Waits until the schema stands still, as {@link MigrationWatch} does after any migration. */
   public void awaitQuiet(InstantSource clock) throws IOException, SQLException {
+    WaitingClients clients = WaitingClients.of(database);
     Seen seen = look();
     Quiet quiet = Quiet.begin(seen.header(), Quiet.Extent.TABLES, seen.shape(), clock.instant());
-    while (!seen.blank() && !quiet.over(clock.instant(), GAP)) {
+    while (!seen.blank() && !quiet.over(clock.instant(), GAP, clients.areHeldUp())) {
       pause();
       seen = look();
       if (!seen.header().equals(quiet.header())) {

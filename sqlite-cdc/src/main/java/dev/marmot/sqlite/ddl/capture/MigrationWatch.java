@@ -12,6 +12,7 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WriteTurn;
 import dev.marmot.sqlite.ddl.capture.Quiet.Extent;
+import dev.marmot.sqlite.ddl.capture.Recognised.Rows;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaGate;
@@ -31,6 +32,7 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -61,6 +63,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private final RandomGenerator random = new SecureRandom();
 
   private final ReentrantLock lock = new ReentrantLock();
+  private final AtomicInteger unwatchedRebuilds = new AtomicInteger();
   private volatile KnownFile known;
   private @Nullable KnownFile uncommitted;
   private long settledVersion = -1;
@@ -160,6 +163,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   @Override
   public KnownFile known() {
     return known;
+  }
+
+  /** How many captured changes have rebuilt a table whose former rows were not known. */
+  public int unwatchedRebuilds() {
+    return unwatchedRebuilds.get();
   }
 
   /** For how long the schema has not been the known one; zero when it is. */
@@ -275,7 +283,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
           seen == null ? Quiet.begin(now, extent, shape, time) : seen.saw(now, extent, shape, time);
       quiet = seen;
     }
-    boolean over = !options.keeps(SchemaRule.QUIET_TIME) || seen.over(time, pace.gap());
+    boolean over =
+        !options.keeps(SchemaRule.QUIET_TIME)
+            || seen.over(time, pace.gap(), application.holdsUpClients());
     if (!over) {
       turn = null;
     }
@@ -358,6 +368,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
       log.atInfo()
           .addKeyValue("changes", adopted.get().pending().size() - known.pending().size())
           .log("schema change captured");
+      if (file.tables().stream().anyMatch(it -> it.rebuilt() && it.rows() == Rows.UNCERTAIN)) {
+        unwatchedRebuilds.incrementAndGet();
+      }
       known = adopted.get();
       rememberDefinitions();
       return true;

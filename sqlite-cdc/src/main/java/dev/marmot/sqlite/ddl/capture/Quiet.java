@@ -34,6 +34,9 @@ record Quiet(
    */
   static final Duration MOST_FOR_SERIES = Duration.ofSeconds(100);
 
+  /** The longest wait while clients wait, too, unless a rebuild is unfinished. */
+  static final Duration MOST_IF_AWAITED = Duration.ofSeconds(2);
+
   /** A series must stand still for a quarter of its length, up to this many times the gap. */
   private static final int MOST_GAPS = 10;
 
@@ -68,6 +71,15 @@ record Quiet(
    * @param gap the longest pause that is expected between two statements of a tool
    */
   boolean over(Instant now, Duration gap) {
+    return over(now, gap, false);
+  }
+
+  /**
+   * The same.
+   *
+   * @param awaited whether clients wait: the application serves, so it can cope with other writers
+   */
+  boolean over(Instant now, Duration gap, boolean awaited) {
     Duration wait =
         switch (extent) {
           case VIEWS_ONLY -> gap.compareTo(VIEWS) < 0 ? gap : VIEWS;
@@ -75,7 +87,9 @@ record Quiet(
           case UNFINISHED_REBUILD -> gap.compareTo(UNFINISHED) < 0 ? UNFINISHED : gap;
         };
     Duration most = extent == Extent.VIEWS_ONLY ? MOST_FOR_VIEWS : MOST;
-    if (extent != Extent.VIEWS_ONLY && isSeries()) {
+    if (awaited && extent == Extent.TABLES) {
+      most = MOST_IF_AWAITED;
+    } else if (!awaited && extent != Extent.VIEWS_ONLY && isSeries()) {
       Duration quarter = Duration.between(begun, still).dividedBy(4);
       Duration longer = Collections.min(List.of(quarter, gap.multipliedBy(MOST_GAPS)));
       wait = Collections.max(List.of(wait, longer));

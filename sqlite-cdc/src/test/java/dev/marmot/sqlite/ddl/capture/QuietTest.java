@@ -2,9 +2,11 @@ package dev.marmot.sqlite.ddl.capture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.ddl.state.Header;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -96,5 +98,22 @@ class QuietTest {
       file.run("DROP TABLE IF EXISTS s" + steps++, "CREATE TABLE s" + steps + "(a)");
     } while (!file.looksSettledAfter(Duration.ofMillis(200)));
     assertThat(steps).isEqualTo(Quiet.MOST.toMillis() / 200 + 1);
+  }
+
+  @Test
+  void waitingClient_endsTheWaitForASeries_butNotThatForARebuild() {
+    Quiet series = Quiet.begin(new Header(0, 0, 0), Quiet.Extent.TABLES, 0, Instant.EPOCH);
+    for (int second = 1; second <= 8; second++) {
+      series =
+          series.saw(
+              new Header(second, 0, 0), Quiet.Extent.TABLES, second, Instant.ofEpochSecond(second));
+    }
+    Instant now = Instant.ofEpochSecond(9);
+    Duration gap = Duration.ofMillis(500);
+    Quiet rebuild = series.saw(series.header(), Quiet.Extent.UNFINISHED_REBUILD, 9, now);
+
+    assertThat(series.over(now, gap, false)).isFalse();
+    assertThat(series.over(now, gap, true)).isTrue();
+    assertThat(rebuild.over(now.plus(gap), gap, true)).isFalse();
   }
 }

@@ -18,6 +18,8 @@ import dev.marmot.node.start.Starting;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.DrainReply;
+import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.RemoveReply;
@@ -90,7 +92,7 @@ public final class NodeControl implements ControlPlane {
             .atOnce(ControlGrpc.getShardsMethod(), shards::show)
             .on(ControlGrpc.getSetShardsMethod(), shards::set)
             .on(ControlGrpc.getMoveMethod(), shards::move)
-            .on(ControlGrpc.getDrainMethod(), shards::drain)
+            .on(ControlGrpc.getDrainMethod(), request -> drain(node, request))
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
             .on(ControlGrpc.getRemoveMethod(), removal(node, this::obstacle))
             .on(
@@ -209,5 +211,11 @@ public final class NodeControl implements ControlPlane {
             obstacle);
     return request ->
         node.primaries().vacate(request.getNode()).thenCompose(done -> remove.remove(request));
+  }
+
+  private CompletionStage<DrainReply> drain(NodeParts node, DrainRequest request) {
+    return shards
+        .drain(request)
+        .thenCompose(reply -> node.primaries().moveAway(reply.getNode()).thenApply(done -> reply));
   }
 }

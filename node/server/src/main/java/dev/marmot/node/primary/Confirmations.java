@@ -1,0 +1,66 @@
+package dev.marmot.node.primary;
+
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.sqlite.capture.OversizedWrite;
+import dev.marmot.sqlite.db.WaitingClients;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Confirms that the next primary will have what the application has committed. Thread-safe. */
+final class Confirmations {
+  private final Replicator replicator;
+  private final SqliteReplicaStore store;
+  private final WaitingClients clients;
+  private volatile Supplier<Optional<CompletableFuture<?>>> comparison = Optional::empty;
+
+  Confirmations(Replicator replicator, SqliteReplicaStore store, WaitingClients clients) {
+    this.replicator = replicator;
+    this.store = store;
+    this.clients = clients;
+  }
+
+  void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
+    comparison = leftOutRows;
+  }
+
+  /** For the commits from now on. */
+  WriteAccess.Receipt begin() {
+    BooleanSupplier receipt = replicator.receipt();
+    Optional<OversizedWrite> before = store.lastOversizedWrite();
+    return () -> {
+      clients.add();
+      CompletableFuture<Long> confirmed =
+          flush(receipt).thenApply(position -> unlessOversized(before, position));
+      var unused = confirmed.whenComplete((position, failure) -> clients.remove(failure == null));
+      return confirmed;
+    };
+  }
+
+  private CompletableFuture<Long> flush(BooleanSupplier receipt) {
+    return replicator
+        .flush(receipt)
+        .toCompletableFuture()
+        .thenCompose(
+            position ->
+                comparison
+                    .get()
+                    .map(compared -> compared.thenCompose(done -> flush(receipt)))
+                    .orElseGet(() -> CompletableFuture.completedFuture(position)));
+  }
+
+  private long unlessOversized(Optional<OversizedWrite> before, long position) {
+    Optional<OversizedWrite> now = store.lastOversizedWrite();
+    if (now.isPresent() && !now.equals(before)) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot replicate %s: it is larger than --max-row-bytes; make it smaller, delete it, or raise that limit on all nodes"
+              .formatted(now.get().describe()));
+    }
+    return position;
+  }
+}
