@@ -6,7 +6,8 @@
  *
  * What is assumed of the file system: renaming, deleting and truncating are durable at once and in order; a new
  * file has its name on disk with its first sync. With POWER_LIES=1 syncing does
- * nothing, like a disk that lies: a check that still passes with it checks nothing.
+ * nothing, like a disk that lies: a check that still passes with it checks nothing. While the file
+ * POWER_SHADOW.hung exists, no sync returns.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -127,6 +128,9 @@ static int copy(int from, int to, off_t begin, off_t end) {
 static void synced(int fd) {
   char path[PATH_MAX], name[64];
   if (!root || lies || !shadow_of_fd(fd, path)) return;
+  char hung[PATH_MAX];
+  snprintf(hung, sizeof hung, "%s.hung", shadow);
+  while (access(hung, F_OK) == 0) usleep(50000);
   struct stat st;
   if (fstat(fd, &st) != 0) return;
   REAL(int, open, const char *, int, ...);

@@ -1,0 +1,162 @@
+"""The command scripts/check outages."""
+import argparse
+import contextlib
+import itertools
+import os
+import random
+import signal
+import subprocess
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Iterator
+
+from .. import command, network
+from ..migrating.single_writer import print_problems
+from ..network import RAFT, CabledNode
+from .campaign import Campaign, Plan
+from .server import Machine
+from .workloads import WORKLOADS
+
+# Members by their places: the primary, another server, and the third member. The first cannot call the second.
+LINKS = ["".join(pair) for pair in itertools.permutations("PST", 2)]
+CUTS = [",".join(cut) for size in range(1, len(LINKS) + 1) for cut in itertools.combinations(LINKS, size)]
+OTHERS = ["disk", "standby-disk", "lock", "application"]
+WATCHED = 12  # seconds, in which all reactions to a fault begin
+START = 3  # seconds for the application's start
+LIMIT = 10 + START
+HANG_LIMIT = 60 + START
+
+
+@dataclass(frozen=True)
+class Places:
+    """The members at the beginning of a fault."""
+    primary: Machine
+    standby: Machine
+    third: CabledNode
+
+    def at(self, place: str) -> CabledNode:
+        """By its letter."""
+        return {"P": self.primary, "S": self.standby, "T": self.third}[place]
+
+
+def has_majority(cut: str) -> bool:
+    """Whether two members can call each other. One of any two is a server."""
+    return any(link not in cut.split(",") and link[::-1] not in cut.split(",") for link in LINKS)
+
+
+def _nft(node: CabledNode, script: str) -> None:
+    subprocess.run(node.inside("nft", script), check=True)
+
+
+@contextlib.contextmanager
+def cut_links(places: Places, cut: str) -> Iterator[None]:
+    """A firewall drops the calls silently."""
+    for place in "PST":
+        callers = [places.at(link[0]).host for link in cut.split(",") if link[1] == place]
+        rules = "".join(f"ip saddr {host} tcp dport {RAFT} drop; " for host in callers)
+        _nft(places.at(place), f"table ip cut {{ chain input {{ type filter hook input priority 0; {rules}}}; }}")
+    try:
+        yield
+    finally:
+        for place in "PST":
+            _nft(places.at(place), "delete table ip cut")
+
+
+@contextlib.contextmanager
+def hung_disk(machine: Machine) -> Iterator[None]:
+    """No sync returns; see power.c."""
+    flag = Path(machine.disk.shadow + ".hung")
+    flag.touch()
+    try:
+        yield
+    finally:
+        flag.unlink()
+
+
+@contextlib.contextmanager
+def locked_standby(places: Places) -> Iterator[None]:
+    """The primary dies while the standby that is next in line has a write transaction open."""
+    with contextlib.closing(places.standby.connect()) as db:
+        db.execute("BEGIN IMMEDIATE")
+        places.primary.kill()
+        yield
+    places.primary.start()
+
+
+@contextlib.contextmanager
+def hung_application(machine: Machine) -> Iterator[None]:
+    """Marmot has to kill it."""
+    for pid in machine.application():
+        os.kill(pid, signal.SIGSTOP)
+    yield
+
+
+class Outages(Campaign):
+    """Judges how long no proxy acknowledges a write."""
+
+    def _fail_over(self, fault: str) -> None:
+        primary = self._primary(self.machines)
+        standby = next(machine for machine in self.machines if machine is not primary)
+        places = Places(primary, standby, next(node for node in self.nodes if node not in (primary, standby)))
+        expected = fault in OTHERS or has_majority(fault)
+        limit = HANG_LIMIT if fault == "application" else LIMIT
+        self.load.note(f"{fault}, with the primary {primary.name}")
+        begun = time.monotonic()
+        with self._suffering(fault, places):
+            time.sleep(WATCHED)
+            while expected and not self.load.served(time.monotonic() - 1) and time.monotonic() < begun + 2 * limit:
+                time.sleep(0.2)
+            times = sorted([begun, *(it.answered for it in self.load.attempts if it.write and it.answered > begun),
+                            time.monotonic()])
+        outage = max(later - earlier for earlier, later in zip(times, times[1:]))
+        print(f"{fault:<20}{outage:>8.1f}{'' if expected else '  no majority is connected'}", flush=True)
+        if expected and outage > limit:
+            self.result.problems.append(f"{fault}: no write was acknowledged for {outage:.1f} s, limit {limit} s")
+        self.load.busy = False
+
+    @staticmethod
+    def _suffering(fault: str, places: Places) -> contextlib.AbstractContextManager[None]:
+        if fault in ("disk", "standby-disk"):
+            return hung_disk(places.primary if fault == "disk" else places.standby)
+        if fault == "lock":
+            return locked_standby(places)
+        return hung_application(places.primary) if fault == "application" else cut_links(places, fault)
+
+
+def options() -> argparse.ArgumentParser:
+    """Those of scripts/check outages."""
+    parser: argparse.ArgumentParser = command.parser("check outages", f"""\
+Runs Huey under --writers primary, --exec and --proxy, and prints for each fault the longest time in which no proxy
+acknowledged a write. While two members can call each other, that may be {LIMIT} s, or {HANG_LIMIT} s for an application
+that hangs. No acknowledged write may be lost.
+
+A fault is one of {", ".join(OTHERS)}, or a list of cut links such as PS,SP. PS means that the primary cannot call
+the standby; T is the third member.
+
+Needs root, iproute2, nftables and a C compiler. Exit code 0: no problem was found.""")
+    parser.add_argument("faults", nargs="*", metavar="FAULT", help=f"all {len(OTHERS + CUTS)} by default")
+    parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
+    return parser
+
+
+def main() -> None:
+    """scripts/check outages."""
+    parser = options()
+    chosen = parser.parse_args()
+    # With a witness, no server is left to take over from the primary while the standby is locked.
+    faults = chosen.faults or [it for it in OTHERS + CUTS if it != "lock" or not chosen.witness]
+    if unknown := [it for it in faults if it not in OTHERS and not set(it.split(",")) <= set(LINKS)]:
+        parser.error(f"unknown fault {unknown[0]}")
+    workload = WORKLOADS["huey"]
+    with command.folder(chosen.dir, "check") as home:
+        workload.driver.install(Path(home))
+        network.isolate()
+        print(f"{'fault':<20}outage s", flush=True)
+        plan = Plan(faults, float("inf"), chosen.witness, False, Path(home))
+        result = Outages(workload, plan, Path(home), random.Random()).run()
+        print(f"{result.acknowledged} writes acknowledged, {result.failed} failed")
+        print_problems(result.problems, home)
+        if result.problems:
+            sys.exit(f"failed; files and logs: {home}")
