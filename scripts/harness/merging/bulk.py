@@ -55,6 +55,7 @@ def bulk(trial: Trial) -> Outcome:
     problems = [f"{name} in {table} was told the key {key}, and is not there" for table, name, key in sorted(moved)]
     problems += [f"{name} in {table} was never acknowledged as {key}" for table, name, key in sorted(stored - told)]
     problems += [f"the note of {meant} belongs to {found}" for meant, found in misattached]
-    problems += [f"a conflict in {table}: {entry['reason']}" for table in ("item", "note") for entry in trial.lost(table)]
+    problems += [f"a conflict in {table}: {entry['reason']}" for table in ("item", "note")
+                 for entry in trial.lost(table)]
     return trial.outcome(f"of {len(told):,} rows, {len(moved)} renumbered or lost and {len(misattached)} misattached;"
                          f" the largest key is {max(key for _, _, key in stored):,}", problems)

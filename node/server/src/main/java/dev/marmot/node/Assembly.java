@@ -117,17 +117,13 @@ final class Assembly {
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);
-    Stream.of(donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers())
-        .forEach(handlers::putAll);
     SettingsWatch settings =
         parts.add(new SettingsWatch(self, config::shared, store::settings, format));
-    Stream.of(ConflictCalls.handlers(store), rows.handlers(), settings.handlers())
-        .forEach(handlers::putAll);
+    addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
+    addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
-    handlers.putAll(dealer.handlers());
     Availability availability = new Availability(config, parts, replicator);
-    handlers.putAll(availability.handlers());
-    handlers.putAll(proxy.handlers());
+    addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
         parts.add(
@@ -156,6 +152,13 @@ final class Assembly {
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
     return serve(node, opened, late, meters);
+  }
+
+  @SafeVarargs
+  private static void addAll(Map<String, PeerHandler> all, Map<String, PeerHandler>... more) {
+    for (Map<String, PeerHandler> handlers : more) {
+      all.putAll(handlers);
+    }
   }
 
   private void retain(SqliteReplicaStore store, NodeDirectory directory) throws IOException {

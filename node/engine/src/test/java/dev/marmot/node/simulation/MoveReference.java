@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Where the rows belong whose keys SQLite chose, as the order log says it: a second and simpler
@@ -50,7 +51,8 @@ final class MoveReference {
                 keys.put(
                     SampleTable.key(it),
                     given.merge(SampleTable.of(it), FIRST, (last, first) -> last - 1)));
-    moving.forEach(it -> move(id, position, it, keys.get(SampleTable.key(it))));
+    moving.forEach(
+        it -> move(id, position, it, Objects.requireNonNull(keys.get(SampleTable.key(it)))));
     List<RowImage> rows = new ArrayList<>();
     changes.rows().forEach(image -> rows.add(place(id.origin(), changes, image)));
     return new CapturedChanges(

@@ -128,9 +128,10 @@ public final class SettingsWatch implements AutoCloseable {
 
   /** One for each option whose value this node does not use. */
   public List<String> warnings() {
-    Map<String, String> used = cluster.get().map(it -> it.options().byOption()).orElse(null);
+    Map<String, String> used =
+        cluster.get().map(ClusterSettings::options).orElseGet(own).byOption();
     return own.get().byOption().entrySet().stream()
-        .filter(it -> used != null && !it.getValue().equals(used.get(it.getKey())))
+        .filter(it -> !it.getValue().equals(used.get(it.getKey())))
         .map(
             it ->
                 "--%s is %s here, but this node uses the cluster's value, %s; that changes when all nodes run with the same other value"
