@@ -16,7 +16,7 @@ public final class ApplicationMeters {
         .description("1 while the `--exec` application runs here")
         .register(registry);
     Gauge.builder("marmot.application.healthy", answering::get)
-        .description("1 while it runs here and passes its health check, if it has one")
+        .description("1 while the `--exec` application runs here and passes its health check")
         .register(registry);
     failures =
         Counter.builder("marmot.application.failures")

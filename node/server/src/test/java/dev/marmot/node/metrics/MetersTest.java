@@ -124,6 +124,7 @@ class MetersTest {
   @ParameterizedTest
   @ValueSource(strings = {"marmot-alerts.yml", "marmot-dashboard.json"})
   void queries_takeRatesOfCountersOnly(String file) throws IOException {
+    var unused = new ApplicationMeters(meters.registry());
     arrives(2, 1);
     String metrics = scrape();
     assertThat(
