@@ -61,6 +61,13 @@ groups:
         annotations:
           summary: "The application on {{ $labels.instance }} has exited or hung"
           description: "Marmot has restarted it. See its output and `marmot status`."
+      - alert: MarmotProxyFails
+        expr: sum by (instance) (rate(marmot_proxy_requests_total{outcome=~"not_sent|unknown"}[5m])) > 0.05 * sum by (instance) (rate(marmot_proxy_requests_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The proxy on {{ $labels.instance }} fails more than 5 % of its requests"
+          description: "Its log has the reason under `proxy request failed`."
       - alert: MarmotRolledBack
         expr: marmot_rolled_back_rows_total > 0
         labels: {severity: warning}

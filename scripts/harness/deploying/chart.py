@@ -32,6 +32,7 @@ VALID: list[Manifest] = [
     SIDECAR, PRIMARY, {**SIDECAR, "replicas": 1},
     {**SHARED, "application": {**APPLICATION, "command": ["sh", "-c"], "args": ["a: 'b' # c"],
                                "readinessProbe": {"httpGet": {"path": "/up", "port": "http"}}}},
+    {**PRIMARY, "service": {"trustedProxies": ["10.42.0.0/16", "fd00::/8"]}},
     {**SHARED, "writers": "primary", "application": {**APPLICATION, "exec": "cd /srv && shop \"$A\"\nwait # all"}}]
 REFUSED: list[tuple[Manifest, str]] = [
     ({}, "application.image is required"),
@@ -82,6 +83,7 @@ class Chart:
         output(f"{self.tools}/kubernetes-validate", "--strict", str(rendered))
         for values in VALID:
             expect("helm lint", output(self.helm, "lint", "--strict", CHART, self._values(values)), "0 chart(s) failed")
+        expect("proxy-trust", rendered.read_text(encoding="utf-8"), "proxy-trust:\n    - 10.42.0.0/16")
         for values, reason in REFUSED:
             expect("refused", self._template(values).stderr, reason)
         expect("without native sidecars", self._template(SIDECAR, "--kube-version=1.28.9").stderr, "kubeVersion")

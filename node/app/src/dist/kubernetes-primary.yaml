@@ -70,6 +70,10 @@ spec:
             - {name: MARMOT_EXEC, value: "shop serve --listen 127.0.0.1:3000"}
             - {name: MARMOT_PROXY, value: "0.0.0.0:8080"}
             - {name: MARMOT_PROXY_TO, value: "127.0.0.1:3000"}
+            # The addresses of your ingress, whose X-Forwarded-* headers are kept.
+            - {name: MARMOT_PROXY_TRUST, value: "10.42.0.0/16"}
+            # Change it with the image. A rollout then stops at the first pod if the release is broken.
+            - {name: MARMOT_EXEC_RELEASE, value: "1.0"}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - {name: MARMOT_BOOTSTRAP, value: "srv:_raft._tcp.shop-nodes.$(NAMESPACE).svc.cluster.local"}
@@ -85,7 +89,7 @@ spec:
           # Do not probe the application: it does not run on standbys.
           startupProbe: {httpGet: {path: /healthz, port: pane}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150}
           livenessProbe: {httpGet: {path: /healthz, port: pane}, timeoutSeconds: 5, failureThreshold: 6}
-          # Without a quorum there is no primary, so this pod cannot serve.
+          # Fails without a quorum, and until a new release has been healthy.
           readinessProbe: {httpGet: {path: /readyz, port: pane}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 5}
           # The proxy keeps listening until the Service has dropped this pod.
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}

@@ -45,6 +45,9 @@ marmot:
 service:
   type: ClusterIP
   port: 80
+  # With writers: primary, the addresses of your ingress, such as 10.42.0.0/16. Marmot replaces the
+  # X-Forwarded-* headers of all others, so the application would see neither the client nor https.
+  trustedProxies: []
 
 storage:
   size: 10Gi

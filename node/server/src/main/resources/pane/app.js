@@ -23,8 +23,10 @@ function questions(asked, act, close) {
   const node = asked.node && name(asked.node);
   const run = (done, path) => () => { close(); act(done, (tell) => work(path, tell)); };
   switch (asked.kind) {
-    case "drain": return [`Move all leaders off ${node}?`, "The node keeps replicating. It leads no Raft group until you rebalance or restart it.",
+    case "drain": return [`Move all leaders off ${node}?`, "The node keeps replicating. It leads no Raft group until you rebalance or restart it. A primary hands over.",
       [["Drain", "main", run(`${node} is drained.`, `/api/v1/drain?node=${asked.node}`)]]];
+    case "primary": return [`Make ${node} the primary?`, "The present primary stops its application and sends its last commits first. The proxy holds requests meanwhile.",
+      [["Make primary", "main", run(`${node} is the primary.`, `/api/v1/primary/move?to=${asked.node}`)]]];
     case "rebalance": return ["Spread leaders evenly?", "This cancels manual moves and drains.", [["Rebalance", "main", run("Leaders rebalanced.", "/api/v1/rebalance")]]];
     case "remove": return [`Permanently remove ${node} from the cluster?`,
       "The node id cannot be reused. Writes that the node has not yet replicated remain only in its database file.",

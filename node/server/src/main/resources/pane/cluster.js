@@ -20,6 +20,8 @@ function facts(member, told, history, due) {
   return member.witness ? [position, ["Raft logs", known("raftBytes", bytes)], uptime] : [
     position,
     ["rows/s, applied / captured", `${newest("appliedPerSecond")} / ${newest("capturedPerSecond")}`],
+    ...(told.application ? [["application", words(told.application) + (told.release ? `, ${told.release}` : "")]] : []),
+    ...(told.proxy ? [["proxy: open / waiting / failed", [told.proxy.connections, told.proxy.held, told.proxy.failed].map(count).join(" / ")]] : []),
     ["pending changes", known("pendingChanges", count)],
     ["conflicts", known("conflicts", count)],
     ["rejected rows", known("heldRows", count)],
@@ -49,6 +51,8 @@ export function Member({ member, status, history, due, open }) {
     h("dl", { class: "facts number" }, facts(member, told, history, due).flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
     member.reason && h("p", { class: "problem bad" }, member.reason),
     h("div", { class: "actions" },
+      may("operator") && status.database && own === "standby" && !member.nonVoting &&
+        h("button", { onClick: () => open({ kind: "primary", node: member.node }) }, "Make primary"),
       may("operator") && canLead(member) && h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
       may("admin") && status.database && member.node !== status.node &&
         h("button", { onClick: () => open({ kind: "remove", node: member.node }) }, "Remove")));

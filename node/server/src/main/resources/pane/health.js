@@ -1,5 +1,5 @@
 // What a status means: the verdict at the top, and every warning of every node.
-import { duration, h, millis, name, plural } from "./text.js";
+import { duration, h, millis, name, plural, words } from "./text.js";
 
 const names = (members) => members.map((member) => name(member.node)).join(", ");
 const report = (member) => (member.reachable && member.summary) || {};
@@ -82,6 +82,10 @@ function verdict(status, listed) {
   if (hasOnePrimary(status) && !primary) return ["bad", "No primary", `${also} ${writes(status)}`];
   const writer = hasOnePrimary(status) ? ` ${name(primary.node)} is the primary.` : "";
   if (stalled.length) return ["bad", `${names(stalled)} ${stalled.length === 1 ? "is" : "are"} not replicating`, also + writer];
+  const application = primary && report(primary).application;
+  if (application && application !== "HEALTHY") {
+    return [application === "STARTING" ? "warn" : "bad", `The application is ${words(application)}`, also + writer];
+  }
   if (outage) {
     const late = !writer && down.some((member) => !member.witness) ? " Writes on a node that is down replicate when it returns." : "";
     return ["bad", outage, `The other nodes are replicating.${writer}${late}`];

@@ -34,10 +34,20 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end -}}
 {{- end -}}
 {{- $defaults := dict "create-db" true "bootstrap-expect" (max 1 (min 3 (int .Values.replicas))) -}}
+{{- if and (eq .Values.writers "primary") .Values.service.trustedProxies -}}
+{{- $_ := set $defaults "proxy-trust" .Values.service.trustedProxies -}}
+{{- end -}}
 {{- range $option, $value := .Values.marmot.options -}}
 {{- $_ := set $defaults $option $value -}}
 {{- end -}}
 {{- toYaml (merge $fixed $defaults) -}}
+{{- end -}}
+
+{{- /* Not in marmot.yaml: a pod with the former image can get the new file. */ -}}
+{{- define "marmot.release" -}}
+{{- $application := .Values.application -}}
+- name: MARMOT_EXEC_RELEASE
+  value: {{ printf "%s#%s" $application.image (pick $application "exec" "env" "envFrom" | toJson | sha256sum | trunc 8) | quote }}
 {{- end -}}
 
 {{- define "marmot.secrets" -}}

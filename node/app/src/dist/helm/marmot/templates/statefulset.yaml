@@ -98,17 +98,17 @@ spec:
           image: {{ $image | quote }}
           imagePullPolicy: {{ $application.imagePullPolicy }}
           command: [/opt/marmot/bin/marmot, run]
-          env: {{ concat (include "marmot.secrets" . | fromYamlArray) $marmot.env $application.env | toJson }}
+          env: {{ concat (include "marmot.secrets" . | fromYamlArray) (include "marmot.release" . | fromYamlArray) $marmot.env $application.env | toJson }}
           envFrom: {{ concat $marmot.envFrom $application.envFrom | default list | toJson }}
           ports:
             - {name: raft, containerPort: 8610}
             - {name: pane, containerPort: 6010}
             - {name: http, containerPort: 8611}
-          # The application is not probed: it does not run on standbys.
+          # Marmot checks the application, which does not run on standbys.
           startupProbe: {{- include "marmot.probe" (list . "/healthz") | nindent 12 }}
             periodSeconds: 2
             failureThreshold: 150
-          # Without a quorum there is no primary, so this pod cannot serve.
+          # Fails without a quorum, and until a new release has been healthy.
           readinessProbe: {{- include "marmot.probe" (list . "/readyz") | nindent 12 }}
             periodSeconds: 2
             failureThreshold: 5

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import java.util.List;
@@ -130,9 +131,21 @@ public interface ApplyTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("cannot begin a term: this store keeps none");
   }
 
+  /**
+   * Takes over what a single writer's file has besides its rows.
+   *
+   * @param own whether that is this file
+   */
+  default void keyState(KeyState keys, boolean own) {}
+
   /** Replaces the cluster's settings, unless the text is of an outdated version. */
   default void changeSettings(String text) {
     throw new UnsupportedOperationException("cannot change the settings: this store keeps none");
+  }
+
+  /** Whether only the primary writes, as far as this transaction has come. */
+  default boolean hasOneWriter() {
+    return false;
   }
 
   /** The state that a commit would leave now. */

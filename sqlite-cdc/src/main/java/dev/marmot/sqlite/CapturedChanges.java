@@ -1,5 +1,6 @@
 package dev.marmot.sqlite;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.TableChecksum;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.List;
  * @param atMillis when that was, since 1970; 0 when nobody wants to know
  * @param unfinished rows that this file has changed or deleted are still to be sent
  * @param checksums of the tables that schema changes rewrote, with these rows applied
+ * @param keys what a single writer's file has besides its rows
  */
 public record CapturedChanges(
     List<RowImage> rows,
@@ -29,7 +31,8 @@ public record CapturedChanges(
     List<SchemaPart> schema,
     long atMillis,
     boolean unfinished,
-    List<TableChecksum> checksums) {
+    List<TableChecksum> checksums,
+    KeyState keys) {
   public CapturedChanges {
     rows = List.copyOf(rows);
     schema = List.copyOf(schema);
@@ -54,7 +57,8 @@ public record CapturedChanges(
         other,
         atMillis,
         unfinished,
-        checksums);
+        checksums,
+        keys);
   }
 
   /** The same with other rows. */
@@ -70,7 +74,8 @@ public record CapturedChanges(
         schema,
         atMillis,
         unfinished,
-        checksums);
+        checksums,
+        keys);
   }
 
   /** The same for a cluster that does not know {@link #unfinished}. */
@@ -86,7 +91,8 @@ public record CapturedChanges(
         schema,
         atMillis,
         false,
-        checksums);
+        checksums,
+        keys);
   }
 
   /** Whether a row is from a table with key blocks. */
@@ -116,6 +122,18 @@ public record CapturedChanges(
       long schemaVersion,
       long file,
       boolean complete) {
-    this(rows, maxSeq, newest, base, schemaVersion, file, complete, List.of(), 0, false, List.of());
+    this(
+        rows,
+        maxSeq,
+        newest,
+        base,
+        schemaVersion,
+        file,
+        complete,
+        List.of(),
+        0,
+        false,
+        List.of(),
+        KeyState.getDefaultInstance());
   }
 }

@@ -30,6 +30,12 @@ public interface ChangeSource {
   default void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {}
 
   /**
+   * Rowids and sequences are captured only while this node is the single writer, and all nodes take
+   * them.
+   */
+  default void sendKeyStateIf(BooleanSupplier alone) {}
+
+  /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows
    * that cannot travel (NULL in a key, more bytes than are sent) are held here and reported by
    * {@link ReplicaStore#warnings}.

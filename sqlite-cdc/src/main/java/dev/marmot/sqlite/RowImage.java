@@ -18,6 +18,8 @@ import java.util.function.UnaryOperator;
  *     or a {@linkplain #isRepair repair}
  * @param movable SQLite chose its key when it was inserted since the last capture: if another node
  *     has given the key, too, the row gets another one
+ * @param originRowid its rowid in the file of a single writer, where the table has another key;
+ *     otherwise {@link #ANY_ROWID}
  */
 public record RowImage(
     TableShape shape,
@@ -30,7 +32,12 @@ public record RowImage(
     boolean resent,
     boolean movable,
     KeyOwnership ownership,
-    Edit edit) {
+    Edit edit,
+    long originRowid) {
+
+  /** Each node chooses the rowid. */
+  public static final long ANY_ROWID = Long.MIN_VALUE;
+
   /** Whose block had the key of an inserted row. */
   public enum KeyOwnership {
     /** The row may have been there before, or its table has no key blocks. */
@@ -44,6 +51,24 @@ public record RowImage(
     public static KeyOwnership of(boolean own, boolean foreign) {
       return foreign ? FOREIGN : own ? OWN : NONE;
     }
+  }
+
+  /** An image whose rowid does not matter. */
+  public RowImage(
+      TableShape shape,
+      List<SqliteValue> key,
+      List<SqliteValue> values,
+      boolean tombstone,
+      boolean over,
+      long keyHash,
+      boolean inserted,
+      boolean resent,
+      boolean movable,
+      KeyOwnership ownership,
+      Edit edit) {
+    this(
+        shape, key, values, tombstone, over, keyHash, inserted, resent, movable, ownership, edit,
+        ANY_ROWID);
   }
 
   /** An image of a table that does not merge. */
@@ -112,7 +137,8 @@ public record RowImage(
         resent,
         movable,
         how.isPatch() ? KeyOwnership.NONE : ownership,
-        how);
+        how,
+        originRowid);
   }
 
   /** The same as a {@linkplain #isRepair repair}. */
@@ -200,7 +226,15 @@ public record RowImage(
         resent,
         movable,
         ownership,
-        other.isEmpty() ? edit.withoutValues() : edit);
+        other.isEmpty() ? edit.withoutValues() : edit,
+        originRowid);
+  }
+
+  /** The same with its {@link #originRowid}. */
+  public RowImage at(long rowid) {
+    return new RowImage(
+        shape, key, values, tombstone, over, keyHash, inserted, resent, movable, ownership, edit,
+        rowid);
   }
 
   /** The key, where it is one integer. */

@@ -122,7 +122,7 @@ final class Assembly {
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
-    Availability availability = new Availability(config, parts, replicator);
+    Availability availability = new Availability(config, parts, replicator, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
@@ -147,7 +147,9 @@ final class Assembly {
             replicator,
             raft,
             peers,
-            availability.start(store, raft, format, meters));
+            availability.start(store, raft, format, meters),
+            availability);
+    availability.tryRelease(node, directory);
     Opened opened =
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);

@@ -2,34 +2,50 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.handler.NodeParts;
+import dev.marmot.node.control.handler.Served;
 import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.exec.ApplicationMeters;
+import dev.marmot.node.exec.ReleaseTrial;
 import dev.marmot.node.exec.Supervisor;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.primary.UnprotectedData;
 import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.raft.Member;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * Puts together the election of a primary and what runs around the application. Confined to the
  * thread that starts the node.
  */
-final class Availability {
+final class Availability implements Served {
   private final NodeConfig config;
   private final Parts parts;
   private final Replicator replicator;
   private final Primaries.Early early;
-  private volatile Supplier<List<String>> applicationWarnings = List::of;
+  private final ProxyAssembly proxy;
+  private volatile Optional<UnprotectedData> unprotected = Optional.empty();
+  private volatile Optional<Supervisor> supervised = Optional.empty();
+  private volatile Optional<ReleaseTrial> trial = Optional.empty();
 
-  Availability(NodeConfig config, Parts parts, Replicator replicator) {
+  Availability(NodeConfig config, Parts parts, Replicator replicator, ProxyAssembly proxy) {
+    this.proxy = proxy;
     this.config = config;
     this.parts = parts;
     this.replicator = replicator;
@@ -43,6 +59,10 @@ final class Availability {
 
   /** Call before the replicator starts. */
   Primaries start(SqliteReplicaStore store, RaftNode raft, ClusterFormat format, Meters meters) {
+    unprotected =
+        Optional.of(
+            new UnprotectedData(
+                config.database(), store, () -> replicator.state().writers().hasPrimary()));
     Primaries primaries =
         parts.add(
             new Primaries(
@@ -58,9 +78,73 @@ final class Availability {
     return primaries;
   }
 
-  /** What the status says about the application. Thread-safe. */
+  /** Tries a release that is new on this node. Call before the replicator starts. */
+  void tryRelease(NodeParts node, NodeDirectory directory) throws IOException {
+    Optional<String> release = config.availability().exec().flatMap(ExecConfig::release);
+    if (release.isPresent()) {
+      ReleaseTrial started =
+          parts.add(
+              new ReleaseTrial(release.get(), directory.release(), new Trying(node, directory)));
+      started.start(supervised.orElseThrow());
+      trial = Optional.of(started);
+    }
+  }
+
+  private record Trying(NodeParts node, NodeDirectory directory)
+      implements ReleaseTrial.Surroundings {
+    @Override
+    public WriterRole role() {
+      return node.primaries().view().role();
+    }
+
+    @Override
+    public boolean isCandidate() {
+      return node.primaries().isEligible();
+    }
+
+    @Override
+    public List<NodeSummary> others() {
+      return node.raft().servers().stream()
+          .map(Member::id)
+          .filter(id -> !id.equals(node.config().self()))
+          .flatMap(id -> node.peers().peer(id).stream())
+          .filter(Peer::reachable)
+          .flatMap(peer -> peer.summary().stream())
+          .toList();
+    }
+
+    @Override
+    public CompletionStage<?> takeOver() {
+      return node.primaries().move(node.config().self().value());
+    }
+
+    @Override
+    public void remember(String release) throws IOException {
+      directory.release(release);
+    }
+  }
+
+  /** What the status says about the application and its data. Thread-safe. */
   List<String> warnings() {
-    return applicationWarnings.get();
+    return Stream.of(
+            obstacle().map(List::of),
+            supervised.map(Supervisor::warnings),
+            unprotected.map(UnprotectedData::warnings))
+        .flatMap(Optional::stream)
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  @Override
+  public void describe(NodeSummary.Builder summary) {
+    supervised.ifPresent(it -> summary.setApplication(it.state().name()));
+    trial.ifPresent(it -> it.describe(summary));
+    proxy.summary().ifPresent(summary::setProxy);
+  }
+
+  @Override
+  public Optional<String> obstacle() {
+    return trial.flatMap(ReleaseTrial::obstacle);
   }
 
   /** Call before the proxy starts: it must finish its requests before the application stops. */
@@ -75,6 +159,6 @@ final class Availability {
                 new ApplicationMeters(meters.registry())));
     supervisor.relaySignals();
     supervisor.start();
-    applicationWarnings = supervisor::warnings;
+    supervised = Optional.of(supervisor);
   }
 }

@@ -5,6 +5,7 @@ import dev.marmot.node.config.ProxyConfig;
 import dev.marmot.node.control.handler.NodeParts;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.proxy.HttpProxy;
+import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.ratis.peer.BulkLinks;
@@ -26,6 +27,11 @@ final class ProxyAssembly {
 
   Map<String, PeerHandler> handlers() {
     return config.availability().proxy().isPresent() ? HttpProxy.handlers(opened) : Map.of();
+  }
+
+  /** Empty without a proxy, and until it listens. Thread-safe. */
+  Optional<ProxySummary> summary() {
+    return opened.isDone() ? Optional.of(opened.join().summary()) : Optional.empty();
   }
 
   /**

@@ -15,7 +15,7 @@ import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.primary.LeaseCalls;
-import dev.marmot.node.primary.LeaseVoter;
+import dev.marmot.node.replication.lease.LeaseVoter;
 import dev.marmot.node.start.Admission;
 import dev.marmot.node.start.FirstStart;
 import dev.marmot.node.witness.WitnessListener;

@@ -1,8 +1,10 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.keys.SentRowids;
 import dev.marmot.sqlite.keys.SequenceTable;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -11,7 +13,8 @@ import java.util.Map;
 
 /**
  * SQLite's own keys, with a single writer and in a copy. AUTOINCREMENT must not give the key of a
- * row that was deleted before it arrived here. Confined to the applier thread.
+ * row that was deleted before it arrived here, and a standby takes the primary's sequences.
+ * Confined to the applier thread.
  */
 final class PlainKeys implements KeyAllocator {
   private final Connection connection;
@@ -20,6 +23,11 @@ final class PlainKeys implements KeyAllocator {
 
   /** Largest deleted key of each table in this transaction. */
   private final Map<String, Long> deleted = new HashMap<>();
+
+  /** The primary's sequences, as this transaction leaves them. */
+  private final Map<String, Long> sequences = new HashMap<>();
+
+  private boolean rowidsSent;
 
   PlainKeys(Connection connection, CountedTables counted, LoggedAgain again) {
     this.connection = connection;
@@ -30,6 +38,8 @@ final class PlainKeys implements KeyAllocator {
   @Override
   public void begin() {
     deleted.clear();
+    sequences.clear();
+    rowidsSent = false;
   }
 
   @Override
@@ -37,6 +47,18 @@ final class PlainKeys implements KeyAllocator {
     if (image.tombstone() && !own) {
       image.rowid().ifPresent(key -> deleted(image.table(), key));
     }
+  }
+
+  void take(KeyState keys, boolean own) {
+    rowidsSent |= keys.getRowidsSent();
+    if (!own) {
+      sequences.putAll(keys.getSequencesMap());
+    }
+  }
+
+  @Override
+  public void install(Connection snapshot) throws SQLException {
+    SentRowids.set(connection, SentRowids.areAll(snapshot));
   }
 
   void deleted(String table, long key) {
@@ -49,9 +71,20 @@ final class PlainKeys implements KeyAllocator {
     if (oneWriter && !before.writers().hasOneWriter()) {
       SequenceTable.release(connection);
     }
-    if (!oneWriter && again.sends()) {
-      return;
+    if (oneWriter ? rowidsSent : before.writers().hasOneWriter()) {
+      SentRowids.set(connection, oneWriter);
     }
+    if (oneWriter || !again.sends()) {
+      skipDeleted(oneWriter);
+    }
+    for (Map.Entry<String, Long> table : sequences.entrySet()) {
+      if (oneWriter && counted.get().contains(table.getKey())) {
+        SequenceTable.set(connection, table.getKey(), table.getValue());
+      }
+    }
+  }
+
+  private void skipDeleted(boolean oneWriter) throws SQLException {
     for (Map.Entry<String, Long> table : deleted.entrySet()) {
       // After the largest possible key, every insert would fail.
       if (table.getValue() < Long.MAX_VALUE && counted.get().contains(table.getKey())) {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
@@ -60,6 +61,10 @@ public final class ReservedKeys {
     for (int i = 0; i < allocators.size(); i++) {
       allocators.get(i).ordered(image, own);
     }
+  }
+
+  void take(KeyState keys, boolean own) {
+    plain.take(keys, own);
   }
 
   /** In a copy, this key was used although no row is written. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
@@ -323,6 +324,11 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public void keyState(KeyState keys, boolean own) {
+    side.keys().take(keys, own);
+  }
+
+  @Override
   public void changeSettings(String text) {
     open.run("save the settings", () -> side.settings().change(text));
   }
@@ -332,7 +338,8 @@ public final class SqliteTransaction implements ApplyTransaction {
     return next.toState();
   }
 
-  boolean hasOneWriter() {
+  @Override
+  public boolean hasOneWriter() {
     return next.writers.hasOneWriter();
   }
 

@@ -51,6 +51,7 @@ public final class TableWriter implements AutoCloseable {
   private final CastQuery delete;
   private final CastQuery insertWithRowid;
   private final CastQuery move;
+  private final Optional<Rowids> rowids;
   private final boolean replaces;
 
   /**
@@ -89,6 +90,10 @@ public final class TableWriter implements AutoCloseable {
     this.delete = new CastQuery(connection, p -> RowSql.delete(schema, p));
     this.insertWithRowid = new CastQuery(connection, p -> RowSql.insertWithRowid(schema, p));
     this.move = new CastQuery(connection, p -> RowSql.move(schema, p));
+    this.rowids =
+        schema.keyKind() == KeyKind.DECLARED
+            ? Optional.of(new Rowids(connection, schema))
+            : Optional.empty();
     this.replaces = indexEvents(schema).equals(REPLACEMENT);
     this.reindexes = indexEvents(schema).containsAll(REPLACEMENT);
     this.writtenLast = schema.readsOthers();
@@ -188,7 +193,7 @@ public final class TableWriter implements AutoCloseable {
     StoredRow row = reindexes ? find(from) : null;
     if (row != null && row.whole()) {
       delete(from);
-      var unused = update(insertWithRowid, full(to, row.values(), row));
+      var unused = update(insertWithRowid, full(to, row.values(), row.rowid()));
     } else {
       var unused = update(move, Stream.concat(from.stream(), to.stream()).toList());
     }
@@ -207,7 +212,7 @@ public final class TableWriter implements AutoCloseable {
       for (int i = 0; i < held.size(); i++) {
         values.set(schema.columns().indexOf(references.names().get(i)), held.get(i));
       }
-      var unused = update(insertWithRowid, full(key, values, row));
+      var unused = update(insertWithRowid, full(key, values, row.rowid()));
     } else {
       var unused = triggers.write(schema, () -> references.write(key, held).update());
     }
@@ -250,12 +255,41 @@ public final class TableWriter implements AutoCloseable {
     Optional<String> refusal =
         before == null ? upsert(image) : tryInsert(completed(image, mapping, before));
     if (refusal.isEmpty()) {
+      if (image.originRowid() != RowImage.ANY_ROWID && rowids.isPresent()) {
+        place(mapping.key(image).orElseThrow(), image.originRowid());
+      }
       return WriteResult.Stored.STORED;
     }
     if (before != null) {
       putBack(before);
     }
     return new WriteResult.Refused(refusal.get());
+  }
+
+  /** A row that is in the way has another rowid at the origin, and its image is still to come. */
+  private void place(List<SqliteValue> key, long wanted) throws SQLException {
+    Rowids all = rowids.orElseThrow();
+    long present = all.of(key);
+    if (present != wanted) {
+      Optional<List<SqliteValue>> other = all.keyAt(wanted);
+      if (other.isPresent()) {
+        relocate(other.get(), wanted, all.free());
+      }
+      relocate(key, present, wanted);
+    }
+  }
+
+  private void relocate(List<SqliteValue> key, long from, long to) throws SQLException {
+    StoredRow row = reindexes ? find(key) : null;
+    if (row != null && row.whole()) {
+      delete(key);
+      var unused = update(insertWithRowid, full(row.key(), row.values(), to));
+    } else {
+      var unused =
+          update(
+              rowids.orElseThrow().change(),
+              List.of(new SqliteValue.Int(from), new SqliteValue.Int(to)));
+    }
   }
 
   /** How many {@link NeighbourRows} one statement takes. */
@@ -282,7 +316,7 @@ public final class TableWriter implements AutoCloseable {
 
   /** A row that made room stays what it was. Where something else stands now, it cannot. */
   void putBack(StoredRow row) throws SQLException {
-    var unused = tryInsert(full(row.key(), row.values(), row));
+    var unused = tryInsert(full(row.key(), row.values(), row.rowid()));
   }
 
   /** Why the row cannot be stored; empty when it is. */
@@ -318,32 +352,21 @@ public final class TableWriter implements AutoCloseable {
       SqliteValue value = mapping.column(image, i);
       values.add(value == null ? before.values().get(i) : value);
     }
-    return full(mapping.key(image).orElseThrow(), values, before);
+    return full(mapping.key(image).orElseThrow(), values, before.rowid());
   }
 
-  private List<SqliteValue> full(List<SqliteValue> key, List<SqliteValue> values, StoredRow before)
+  /** A new row may have taken the rowid meanwhile; then SQLite chooses another. */
+  private List<SqliteValue> full(List<SqliteValue> key, List<SqliteValue> values, long rowid)
       throws SQLException {
     List<SqliteValue> row = new ArrayList<>(key);
     row.addAll(values);
-    if (schema.keyKind() == KeyKind.DECLARED) {
+    if (rowids.isPresent()) {
       row.add(
-          rowidTaken(before.rowid()) ? SqliteValue.Null.NULL : new SqliteValue.Int(before.rowid()));
+          rowids.get().keyAt(rowid).isPresent()
+              ? SqliteValue.Null.NULL
+              : new SqliteValue.Int(rowid));
     }
     return row;
-  }
-
-  /** A new row may have got it meanwhile; rowids of declared keys are this node's own affair. */
-  private boolean rowidTaken(long rowid) throws SQLException {
-    try (Query query =
-        new Query(
-            connection,
-            "SELECT 1 FROM main."
-                + Sql.quote(schema.name())
-                + " WHERE "
-                + Sql.quote(schema.rowidName().orElseThrow())
-                + "=?1")) {
-      return query.bind(1, rowid).number(0) == 1;
-    }
   }
 
   @Override
@@ -354,6 +377,9 @@ public final class TableWriter implements AutoCloseable {
     move.close();
     references.close();
     unique.close();
+    if (rowids.isPresent()) {
+      rowids.get().close();
+    }
     if (rules != null) {
       rules.close();
     }

@@ -144,7 +144,7 @@ public final class WriteSide implements AutoCloseable {
   }
 
   /** Tells of each row from now on, for which it is read before and after it is written. */
-  public void watch(RowWatcher rows) {
+  public void watch(@Nullable RowWatcher rows) {
     watcher = rows;
   }
 

@@ -60,6 +60,7 @@ public final class CaptureSide implements AutoCloseable {
   private final Query newestSeq;
   private final Query mark;
   private final HeldBack heldBack;
+  private final PrimaryKeyState keys;
   private final BeforeImages beforeImages;
   private final List<HeldBack.Entry> tooLarge = new ArrayList<>();
   private final List<HeldBack.Entry> withdrawn = new ArrayList<>();
@@ -69,6 +70,7 @@ public final class CaptureSide implements AutoCloseable {
   private volatile long seqFloor;
   private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
   private volatile BooleanSupplier sendsDocuments = () -> false;
+  private volatile BooleanSupplier writesAlone = () -> false;
   private long newestVersion = -1;
   private long newest;
   private @Nullable LogView view;
@@ -103,6 +105,7 @@ public final class CaptureSide implements AutoCloseable {
     this.wal = wal;
     this.beforeImages = beforeImages;
     this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
+    this.keys = new PrimaryKeyState(connection, tracker, () -> writesAlone.getAsBoolean());
     this.keptAway = new KeptAway(connection);
     this.newestSeq = new Query(connection, "SELECT max(seq) FROM main.__marmot_change_log");
     this.mark = ChangeLog.mark(connection);
@@ -139,6 +142,11 @@ public final class CaptureSide implements AutoCloseable {
     sendsDocuments = allowed;
   }
 
+  /** See {@link dev.marmot.sqlite.ChangeSource#sendKeyStateIf}. Thread-safe. */
+  public void sendKeyStateIf(BooleanSupplier alone) {
+    writesAlone = alone;
+  }
+
   /** Whether all nodes can apply the rows of full-text and R-Tree tables. Thread-safe. */
   public boolean sendsDocuments() {
     return sendsDocuments.getAsBoolean();
@@ -166,7 +174,7 @@ public final class CaptureSide implements AutoCloseable {
    * @param version another one after each commit: with the last one nothing has to be read
    */
   public long newestSeq(long version) throws SQLException {
-    if (version != newestVersion || documents.isDue()) {
+    if (version != newestVersion || documents.isDue() || keys.isDue()) {
 
       if (!tracker.current()) {
         tracker.refresh(seqFloor);
@@ -176,6 +184,9 @@ public final class CaptureSide implements AutoCloseable {
         endLogged();
       }
       newest = newestSeq.number(0);
+      if (keys.log(newest, memory.state().newestOwnSeq())) {
+        newest = newestSeq.number(0);
+      }
       newestVersion = version;
     }
     return newest;
@@ -265,6 +276,7 @@ public final class CaptureSide implements AutoCloseable {
     seqFloor = Math.max(seqFloor, tail.newest);
     memory.seen(tail.newest);
     ownerships.begin();
+    boolean withRowids = keys.begin();
     boolean kept = keptAway.any();
     List<RowImage> rows = new ArrayList<>(tail.changed.size());
     tooLarge.clear();
@@ -291,11 +303,12 @@ public final class CaptureSide implements AutoCloseable {
         continue;
       }
       // Of a withdrawn row the order log shall say that nothing is there.
-      RowImage image = changed.table().image(changed, large > 0 ? null : row, hash, over);
+      RowImage image =
+          changed.table().image(changed, large > 0 ? null : row, hash, over, withRowids);
       bytes += Slicer.rawBytes(image);
       if (cost >= most || (bytes > limits.bytes() && !rows.isEmpty())) {
         new PartEnd(tracker, keptAway, tail.changed, maxSeq, kept).addTo(rows, tail.newest);
-        return Optional.of(changes(rows, maxSeq, state, false, kept));
+        return Optional.of(changes(rows, afterSeq, maxSeq, state, false, kept));
       }
       rows.add(image);
       cost += tail.fits ? 1 : changed.table().cost();
@@ -306,7 +319,7 @@ public final class CaptureSide implements AutoCloseable {
         fits.add(heldBack(entry.getKey(), changed, 0));
       }
     }
-    CapturedChanges changes = changes(rows, tail.newest, state, tail.complete, kept);
+    CapturedChanges changes = changes(rows, afterSeq, tail.newest, state, tail.complete, kept);
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
   }
 
@@ -318,7 +331,12 @@ public final class CaptureSide implements AutoCloseable {
    * @param kept whether this file lacks rows of other nodes that its position includes
    */
   private CapturedChanges changes(
-      List<RowImage> rows, long maxSeq, ReplicaState state, boolean complete, boolean kept)
+      List<RowImage> rows,
+      long afterSeq,
+      long maxSeq,
+      ReplicaState state,
+      boolean complete,
+      boolean kept)
       throws SQLException {
     long newest = newestSeq.number(0);
     boolean unfinished = !complete || uncertain.number(0) != 0;
@@ -334,7 +352,8 @@ public final class CaptureSide implements AutoCloseable {
         schema.changes(),
         clock.millis(),
         unfinished && !kept,
-        complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of());
+        complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of(),
+        keys.with(rows, afterSeq, maxSeq, complete));
   }
 
   @Override

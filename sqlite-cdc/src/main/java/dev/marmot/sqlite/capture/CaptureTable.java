@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.capture;
 
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
@@ -93,8 +94,11 @@ final class CaptureTable implements AutoCloseable {
   /**
    * The row as it stands, or a tombstone. Where SQLite chose the key, also a row that was new and
    * is gone says nothing of another node's.
+   *
+   * @param withRowid whether other nodes store it under the same rowid, if that is not its key
    */
-  RowImage image(Changed changed, @Nullable StoredRow row, long hash, boolean over)
+  RowImage image(
+      Changed changed, @Nullable StoredRow row, long hash, boolean over, boolean withRowid)
       throws SQLException {
     boolean movable = choseKey(changed.begun);
     RowImage.KeyOwnership ownership = ownership(changed);
@@ -111,7 +115,11 @@ final class CaptureTable implements AutoCloseable {
             changed.inserted,
             changed.resent,
             movable,
-            ownership);
+            ownership,
+            Edit.NONE,
+            withRowid && schema.keyKind() == TableSchema.KeyKind.DECLARED
+                ? row.rowid()
+                : RowImage.ANY_ROWID);
   }
 
   private RowImage.KeyOwnership ownership(Changed changed) throws SQLException {

@@ -81,6 +81,6 @@ record PartEnd(
   private RowImage image(RowKey key, CaptureTable.Changed one, @Nullable StoredRow row)
       throws SQLException {
     long hash = one.table().keyHash(key);
-    return one.table().image(one, row, hash, kept && keptAway.from(key, hash));
+    return one.table().image(one, row, hash, kept && keptAway.from(key, hash), false);
   }
 }

@@ -111,6 +111,7 @@ final class RowDecoder {
     boolean own = false;
     boolean foreign = false;
     int kind = 0;
+    long rowid = RowImage.ANY_ROWID;
     changed.clear();
     former.clear();
     newKey.clear();
@@ -133,6 +134,7 @@ final class RowDecoder {
         case (Row.CHANGED_FIELD_NUMBER << 3) | VARINT -> changed.add(in.readUInt32());
         case (Row.FORMER_FIELD_NUMBER << 3) | BYTES -> former.add(value());
         case (Row.NEW_KEY_FIELD_NUMBER << 3) | BYTES -> newKey.add(value());
+        case (Row.ROWID_FIELD_NUMBER << 3) | VARINT -> rowid = in.readSInt64();
         default -> skip(in, tag);
       }
     }
@@ -150,7 +152,8 @@ final class RowDecoder {
         resent,
         movable,
         RowImage.KeyOwnership.of(own, foreign),
-        edit(shape, kind));
+        edit(shape, kind),
+        rowid);
   }
 
   private Edit edit(TableShape shape, int kind) {

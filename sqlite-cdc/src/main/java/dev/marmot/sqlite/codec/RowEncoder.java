@@ -47,7 +47,10 @@ final class RowEncoder {
         + size(row.resent())
         + size(row.movable())
         + size(row.ownership() != RowImage.KeyOwnership.NONE)
-        + size(row.edit());
+        + size(row.edit())
+        + (row.originRowid() == RowImage.ANY_ROWID
+            ? 0
+            : TAG_BYTES + CodedOutputStream.computeSInt64SizeNoTag(row.originRowid()));
   }
 
   private static long size(Edit edit) {
@@ -115,6 +118,9 @@ final class RowEncoder {
       write(out, Row.FORMER_FIELD_NUMBER, former.get(i).value());
     }
     write(out, Row.NEW_KEY_FIELD_NUMBER, row.edit().newKey());
+    if (row.originRowid() != RowImage.ANY_ROWID) {
+      out.writeSInt64(Row.ROWID_FIELD_NUMBER, row.originRowid());
+    }
   }
 
   private static void write(CodedOutputStream out, int number, List<SqliteValue> values)

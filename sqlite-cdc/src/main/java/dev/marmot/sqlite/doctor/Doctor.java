@@ -74,6 +74,7 @@ public final class Doctor {
         return new Report(check.facts(), List.of(), findings.worstFirst());
       }
       check.leftovers();
+      check.otherDatabases(excluded);
       DatabaseSchema schema = new SchemaReader(excluded).read(connection);
       new TableCheck(connection, schema, findings).run();
       ToolCheck.run(connection, schema, findings);

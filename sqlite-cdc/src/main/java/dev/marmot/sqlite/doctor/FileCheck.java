@@ -4,6 +4,7 @@ import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.schema.Soundness;
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,6 +176,19 @@ final class FileCheck {
             + ", "
             + texts("SELECT count(*) FROM main.__marmot_change_log").get(0)
             + " rows in the change log");
+  }
+
+  void otherDatabases(TablePatterns excluded) {
+    try {
+      for (String name : OtherDatabases.beside(path, excluded)) {
+        findings.warning(
+            "file " + name,
+            "it is another SQLite file, and is not replicated",
+            OtherDatabases.ADVICE);
+      }
+    } catch (IOException e) {
+      findings.note(FILE, "its directory cannot be listed: " + e.getMessage(), "");
+    }
   }
 
   /** What no file tells, because each connection of the application decides it. */

@@ -81,6 +81,11 @@ public final class Mirror implements FeedStore, AutoCloseable {
     }
   }
 
+  /** From now on the spool gets no rows. */
+  public void withoutSpool() {
+    copy.side().watch(null);
+  }
+
   /** Makes a snapshot of a mirror that another thread is writing. */
   public static SqliteSnapshot snapshot(Path mirror, Path target) throws IOException {
     Files.deleteIfExists(target);

@@ -31,17 +31,22 @@ final class DifferenceColumns {
   private final Map<String, String> snapshotNames = new HashMap<>();
   final boolean rowidKey;
 
+  /** Whether rows get the snapshot's rowids, although both tables have another key. */
+  final boolean takesRowids;
+
   /**
    * For tables of which the live one has all columns of the snapshot's, and the same key.
    *
    * @param difference the TEMP table's name
+   * @param oneWriter whether the snapshot has the rowids of a single writer
    */
-  DifferenceColumns(TableSchema live, TableSchema snapshot, String difference) {
+  DifferenceColumns(TableSchema live, TableSchema snapshot, String difference, boolean oneWriter) {
     this.live = live;
     this.snapshot = snapshot;
     this.difference = "temp." + Sql.quote(difference);
     this.liveKeys = RowReader.keyNames(live);
     this.rowidKey = live.keyKind() == KeyKind.ROWID || live.keyKind() == KeyKind.ROWID_ALIAS;
+    this.takesRowids = oneWriter && hasRowids();
     for (String name : snapshot.columns()) {
       snapshotNames.put(Sql.fold(name), name);
     }

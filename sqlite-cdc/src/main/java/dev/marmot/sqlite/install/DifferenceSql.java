@@ -72,8 +72,7 @@ final class DifferenceSql {
               + DifferenceColumns.column("s", both.snapshot.rowidName().orElseThrow())
               + " AND "
               + both.columnsEqual()
-              + ") OR "
-              + same;
+              + (both.takesRowids ? ")" : ") OR " + same);
     }
     return "INSERT OR REPLACE INTO "
         + both.difference

@@ -146,7 +146,13 @@ final class Differences implements AutoCloseable {
     }
     if (table != null && DifferenceSql.fits(table.schema(), theirs)) {
       TableDifference difference =
-          new TableDifference(connection, table, theirs, side.triggers(), tables.size());
+          new TableDifference(
+              connection,
+              table,
+              theirs,
+              side.triggers(),
+              tables.size(),
+              snapshot.state().writers().hasOneWriter());
       tables.add(difference);
       difference.find();
     } else if (!excluded.match(theirs.name()) && !LockTables.contains(theirs.name())) {

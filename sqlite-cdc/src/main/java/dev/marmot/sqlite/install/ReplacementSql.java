@@ -102,16 +102,25 @@ final class ReplacementSql {
 
   /** Inserts the snapshot's rows where the live ones are gone. */
   String insertNew(String condition) {
-    return insert(condition, List.of(), List.of());
+    return both.takesRowids
+        ? insert(condition, List.of(both.live.rowidName().orElseThrow()), List.of(snapshotRowid()))
+        : insert(condition, List.of(), List.of());
+  }
+
+  /** NULL where a row that stays has it. */
+  private String snapshotRowid() {
+    return "iif(EXISTS(SELECT 1 FROM %s AS m WHERE %s=d.r),NULL,d.r)"
+        .formatted(
+            both.liveTable(), DifferenceColumns.column("m", both.live.rowidName().orElseThrow()));
   }
 
   /** Inserts the snapshot's rows with what {@link #keepOld} kept. */
   String insertChanged(String condition) {
     List<String> names = new ArrayList<>(both.liveOnly);
-    List<String> values = new ArrayList<>(both.kept());
+    List<String> values = new ArrayList<>(both.kept().stream().map(name -> "d." + name).toList());
     if (both.live.keyKind() == KeyKind.DECLARED) {
       names.add(both.live.rowidName().orElseThrow());
-      values.add("mr");
+      values.add(both.takesRowids ? snapshotRowid() : "d.mr");
     }
     return insert(condition, names, values);
   }
@@ -124,7 +133,7 @@ final class ReplacementSql {
         new ArrayList<>(List.of(DifferenceColumns.columns("s", both.snapshotKeys)));
     both.common.forEach(
         name -> sources.add(DifferenceColumns.column("s", both.snapshotName(name))));
-    values.forEach(name -> sources.add("d." + name));
+    sources.addAll(values);
     // The alias: a table may itself be called "excluded".
     return "INSERT OR ABORT INTO "
         + both.liveTable()

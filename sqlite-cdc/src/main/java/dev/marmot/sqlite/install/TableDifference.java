@@ -35,20 +35,22 @@ final class TableDifference implements AutoCloseable {
    * For tables that fit each other.
    *
    * @param number tells the TEMP tables of one comparison apart
+   * @param oneWriter whether the snapshot has the rowids of a single writer
    */
   TableDifference(
       Connection connection,
       TableWriter live,
       TableSchema snapshot,
       TriggerSuspension triggers,
-      int number) {
+      int number,
+      boolean oneWriter) {
     this.connection = connection;
     this.live = live.schema();
     this.snapshot = snapshot;
-    this.replaces = live.replacesRows();
     this.triggers = triggers;
     DifferenceColumns both =
-        new DifferenceColumns(live.schema(), snapshot, "__marmot_difference" + number);
+        new DifferenceColumns(live.schema(), snapshot, "__marmot_difference" + number, oneWriter);
+    this.replaces = live.replacesRows() || both.takesRowids;
     this.sql = new DifferenceSql(both);
     this.replacement = new ReplacementSql(both);
     this.forget = new CastQuery(connection, sql::forget);

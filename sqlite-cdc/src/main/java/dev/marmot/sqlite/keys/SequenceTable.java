@@ -101,6 +101,23 @@ public final class SequenceTable implements AutoCloseable {
     }
   }
 
+  /** Gives a table another sequence, or with 0 none; in a transaction. */
+  public static void set(Connection connection, String table, long sequence) throws SQLException {
+    try (Query move =
+        new Query(
+            connection,
+            sequence == 0
+                ? "DELETE FROM main.sqlite_sequence WHERE name=?1 AND ?2=0"
+                : "UPDATE main.sqlite_sequence SET seq=?2 WHERE name=?1")) {
+      if (move.bind(1, table).bind(2, sequence).update() > 0 || sequence == 0) {
+        return;
+      }
+    }
+    try (Query begin = new Query(connection, "INSERT INTO main.sqlite_sequence VALUES(?1,?2)")) {
+      begin.bind(1, table).bind(2, sequence).update();
+    }
+  }
+
   private static long largestKey(Connection connection, String table) throws SQLException {
     return Statements.number(connection, "SELECT max(rowid) FROM main." + Sql.quote(table));
   }

@@ -29,6 +29,8 @@ public final class Sql {
   /** Tables that are exchanged for others, with their indexes. */
   private static final Pattern COPY = Pattern.compile("(new|old)_[0-9a-f]{1,16}(_\\d+)?");
 
+  private static final Pattern STANDBY = Pattern.compile("standby_[0-9]+_[iud]");
+
   private static final Set<String> COLLATIONS = Set.of("binary", "nocase", "rtrim");
 
   /** The name under which an installation attaches its snapshot to the write connection. */
@@ -86,6 +88,7 @@ public final class Sql {
     return OWN_TABLES.contains(name)
         || rest.startsWith("_")
         || HOOK.matcher(rest).matches()
+        || STANDBY.matcher(rest).matches()
         || COPY.matcher(rest).matches();
   }
 

@@ -188,7 +188,7 @@ public final class Staging {
         Connection copy = open(file);
         boolean usable = false;
         try {
-          StandbyTrigger.set(copy, Optional.empty());
+          StandbyTrigger.set(copy, Optional.empty(), List.of());
           // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
           Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
           usable = hooks.current(copy, reader.read(copy));

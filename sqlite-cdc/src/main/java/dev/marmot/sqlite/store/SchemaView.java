@@ -30,7 +30,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
@@ -66,6 +68,17 @@ public final class SchemaView implements SchemaPreview {
     SortedMap<String, Optional<String>> tables = new TreeMap<>();
     schema.all().forEach(table -> tables.put(table.name(), Optional.empty()));
     schema.refused().forEach(table -> tables.put(table.table(), Optional.of(table.reason())));
+    return tables;
+  }
+
+  /** The tables that are not excluded, and to which the application's writes stay on this node. */
+  public SortedSet<String> unreplicated() {
+    StoreSides sides = current.sides();
+    SortedSet<String> tables = new TreeSet<>(sides.capture().keysWithNull().keySet());
+    tables.addAll(sides.capture().largeKeys().keySet());
+    DatabaseSchema schema = sides.status().withSchema("list the tables", (in, read) -> read);
+    tables.removeIf(table -> schema.table(table).isEmpty());
+    schema.unsupported().forEach(table -> tables.add(table.table()));
     return tables;
   }
 

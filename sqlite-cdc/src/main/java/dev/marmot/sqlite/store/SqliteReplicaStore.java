@@ -212,6 +212,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
+  public void sendKeyStateIf(BooleanSupplier alone) {
+    file.whenMoving(sides -> sides.capture().sendKeyStateIf(alone));
+    sides().capture().sendKeyStateIf(alone);
+  }
+
+  @Override
   public int mark(long seq) {
     return sides().status().read("read the change log", on -> ChangeLog.mark(on, seq));
   }

@@ -251,9 +251,16 @@ record StoreSides(
 
   /** Makes the application's writes fail with a message, or succeed again. */
   void refuseWrites(Optional<String> message) throws SQLException {
-    if (!StandbyTrigger.is(write.connection(), message)) {
+    List<String> unreplicated =
+        message.isEmpty()
+            ? List.of()
+            : status.withSchema("list the tables", (in, read) -> read).unsupported().stream()
+                .map(DatabaseSchema.RefusedTable::table)
+                .toList();
+    if (!StandbyTrigger.is(write.connection(), message, unreplicated)) {
       changeOwnObjects(
-          "set whether the application may write", in -> StandbyTrigger.set(in, message));
+          "set whether the application may write",
+          in -> StandbyTrigger.set(in, message, unreplicated));
     }
   }
 

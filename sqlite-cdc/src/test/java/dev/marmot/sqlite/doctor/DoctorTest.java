@@ -55,6 +55,25 @@ class DoctorTest {
   }
 
   @Test
+  void otherSqliteFiles_areNamed_unlessExcludedOrMarmots() throws SQLException, IOException {
+    Path file = file("CREATE TABLE t(id INTEGER PRIMARY KEY)");
+    for (String name : List.of("users", "cache.db", "backup.db")) {
+      Files.copy(file, directory.resolve(name));
+    }
+    try (Connection backup =
+            DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("backup.db"));
+        Statement statement = backup.createStatement()) {
+      statement.execute("CREATE TABLE __marmot_backup(key, value)");
+    }
+    Files.createSymbolicLink(directory.resolve("link.db"), file);
+    Files.writeString(directory.resolve("upload.db"), "x".repeat(4096));
+
+    assertThat(whats(examine(file, "cache.db"), Level.WARNING))
+        .filteredOn(what -> what.contains("another SQLite file"))
+        .containsExactly("file users: it is another SQLite file, and is not replicated");
+  }
+
+  @Test
   void plan_saysWhatAMigrationDoesToEachTable() throws SQLException, IOException {
     Path file =
         file(

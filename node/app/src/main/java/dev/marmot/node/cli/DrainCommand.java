@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot drain}. Confined to the main thread. */
 @Command(
     description =
-        "Moves all leaders, and the primary role, off a node for maintenance. The node stays drained until it"
+        "Moves all leaders and the primary off a node for maintenance. The node stays drained until it"
             + " restarts or you run `marmot rebalance`.",
     mixinStandardHelpOptions = true)
 final class DrainCommand extends ReplyCommand {

@@ -1,12 +1,15 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.proto.v1.MemberStatus;
+import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.SchemaStatus;
 import dev.marmot.proto.v1.StatusReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** A node's status for a person. Pure functions. */
@@ -35,6 +38,9 @@ final class StatusTable {
     } else {
       database(facts, status);
     }
+    status.getMembersList().stream()
+        .filter(member -> member.getNode() == status.getNode())
+        .forEach(member -> served(facts, member.getSummary()));
     facts
         .row("  security", status.getPeerSecurity() + certificates(status))
         .row("  up", uptime(Duration.ofSeconds(status.getUptimeSeconds())))
@@ -94,6 +100,22 @@ final class StatusTable {
                 + status.getParkedRows()
                 + " deferred")
         .row("  schema", schema(status.getSchema()));
+  }
+
+  private static void served(TextTable facts, NodeSummary node) {
+    if (!node.getApplication().isEmpty()) {
+      facts.row(
+          "  application",
+          node.getApplication().toLowerCase(Locale.ROOT)
+              + (node.getRelease().isEmpty() ? "" : ", release " + node.getRelease()));
+    }
+    if (node.hasProxy()) {
+      ProxySummary proxy = node.getProxy();
+      facts.row(
+          "  proxy",
+          "%d connections, %d requests waiting, %d failed"
+              .formatted(proxy.getConnections(), proxy.getHeld(), proxy.getFailed()));
+    }
   }
 
   private static String format(StatusReply status) {

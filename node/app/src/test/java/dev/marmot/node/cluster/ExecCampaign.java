@@ -62,6 +62,43 @@ class ExecCampaign {
     }
   }
 
+  @Test
+  void rollout_stopsAtTheFirstNodeOfABrokenRelease(@TempDir Path directory) throws Exception {
+    List<String> options =
+        List.of("--shards=1", "--writers=primary", "--exec=sleep 600", "--exec-release=1");
+    try (Cluster cluster =
+        new Cluster(directory, "CREATE TABLE t(n INTEGER PRIMARY KEY)", options).start()) {
+      NodeProcess broken = deploy(cluster, 3, "exit 1", "2");
+      until(
+          () ->
+              broken.status("/readyz") == 503
+                  && broken.get("/readyz").body().contains("has not become healthy here"));
+      until(
+          () ->
+              cluster.node(1).status("/primary") == 200
+                  || cluster.node(2).status("/primary") == 200);
+      assertThat(broken.ready()).isFalse();
+
+      NodeProcess mended = deploy(cluster, 3, "sleep 601", "3");
+      cluster.awaitReady(3);
+      assertThat(mended.status("/primary")).isEqualTo(200);
+      var unused = deploy(cluster, 2, "sleep 601", "3");
+      cluster.awaitReady(2);
+      assertThat(mended.status("/primary")).as("a release is tried once").isEqualTo(200);
+      assertThat(mended.get("/api/v1/status").body()).contains("\"application\" : \"HEALTHY\"");
+    }
+  }
+
+  private static NodeProcess deploy(Cluster cluster, int id, String command, String release)
+      throws InterruptedException {
+    assertThat(cluster.node(id).stop()).isEqualTo(143);
+    NodeProcess next =
+        cluster.replace(
+            cluster.node(id).with("--exec=" + command).with("--exec-release=" + release));
+    next.start();
+    return next;
+  }
+
   private record Started(NodeProcess node, MatchResult line) {
     long term() {
       return Long.parseLong(line.group(4));

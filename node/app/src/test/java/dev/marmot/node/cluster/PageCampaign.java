@@ -169,6 +169,14 @@ class PageCampaign {
       assertThat(page.texts("dialog button:disabled")).containsExactly("n1", "n2", "n3");
       page.find("dialog button").click();
       assertThat(cluster.node(1).post("/api/v1/rebalance").statusCode()).isEqualTo(200);
+      page.open("http://127.0.0.1:" + cluster.node(2).panePort() + "/");
+      for (int id : List.of(2, 1)) {
+        page.shows("#node-" + id + " .actions", "Make primary");
+        page.find("#node-" + id + " .actions button").click();
+        page.find("dialog button.main").click();
+        page.shows("#verdict", "n" + id + " is the primary");
+      }
+      page.open("http://127.0.0.1:" + cluster.node(3).panePort() + "/");
       cluster.node(1).kill();
       page.shows("#verdict", "n2 is the primary");
       assertThat(page.texts(".tag.role")).containsExactly("primary", "witness");

@@ -42,6 +42,32 @@ class WitnessCampaign {
     }
   }
 
+  @Test
+  void deposedPrimary_servesAgainWithTheWitnessAlone(@TempDir Path directory) throws Exception {
+    try (Cluster cluster =
+        new Cluster(directory, SCHEMA, List.of("--writers=primary", "--shards=1"))) {
+      Files.delete(cluster.node(3).database());
+      var unused = cluster.replace(cluster.node(3).asWitness());
+      cluster.start();
+      NodeProcess first = cluster.node(1);
+      NodeProcess second = cluster.node(2);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> first.post("/api/v1/primary/move?to=1").statusCode() == 200);
+      await().atMost(PATIENCE).until(() -> !status(first).contains("needs the other server"));
+
+      first.kill();
+      Tools.sqlite(first.database(), "INSERT INTO t VALUES(100, 'unsent');");
+      await().atMost(PATIENCE).until(() -> second.status("/primary") == 200);
+      write(second, 1);
+      second.kill();
+      first.start();
+
+      await().atMost(PATIENCE).until(() -> first.status("/primary") == 200);
+      assertThat(Tools.sqlite(first.database(), "SELECT id FROM t")).isEqualTo("1");
+    }
+  }
+
   /** Commits 40 kB at a time, each on a majority before the next. */
   private static void write(NodeProcess node, int commits) throws Exception {
     for (int i = 0; i < commits; i++) {

@@ -35,7 +35,10 @@ public enum WireFeature {
   /** The {@code Row.kind} of a whole row with increments, which an older node cannot read. */
   INCREMENTS(4),
   /** {@code Fence.settings}: an older node would go on with its own options and key blocks. */
-  SETTINGS(4);
+  SETTINGS(4),
+
+  /** {@code Row.rowid} and {@code Record.keys}: an older node would ignore them. */
+  KEY_STATE(4);
 
   private final int format;
 

@@ -51,6 +51,11 @@ final class Timed {
       }
 
       @Override
+      public void sendKeyStateIf(BooleanSupplier alone) {
+        source.sendKeyStateIf(alone);
+      }
+
+      @Override
       public long newestSeq() {
         return source.newestSeq();
       }

@@ -14,9 +14,14 @@ import java.util.Set;
  * @param grace how long the application may take to exit at a handover or shutdown
  * @param passed variables that the application gets although they are Marmot's
  * @param health empty if only its process is watched
+ * @param release names the application's version, which is tried before this node is ready
  */
 public record ExecConfig(
-    String command, Duration grace, Set<String> passed, Optional<HealthConfig> health) {
+    String command,
+    Duration grace,
+    Set<String> passed,
+    Optional<HealthConfig> health,
+    Optional<String> release) {
   /** The option that holds the command. */
   public static final String OPTION = "exec";
 
@@ -43,6 +48,11 @@ public record ExecConfig(
         "exec-env",
         "NAME,...",
         "Pass these to the application; by default it inherits neither AUTH_KEY nor MARMOT_*.");
+    NodeOptions.value(
+        spec,
+        "exec-release",
+        "NAME",
+        "Version of the application. With a new one the node takes over, and is ready once it is healthy.");
     HealthConfig.describe(spec);
   }
 
@@ -54,7 +64,11 @@ public record ExecConfig(
     if (command.filter(text -> text.isEmpty() || text.indexOf(0) >= 0).isPresent()) {
       values.fault(OPTION, "must be a command line, such as 'gitea web'", "");
     }
-    return command.map(text -> new ExecConfig(text, grace, passed, health));
+    Optional<String> release = values.given("exec-release").filter(name -> !name.isEmpty());
+    if (release.isPresent() && command.isEmpty()) {
+      values.fault("exec-release", "needs --exec", release.get());
+    }
+    return command.map(text -> new ExecConfig(text, grace, passed, health, release));
   }
 
   private static Duration grace(String text) {

@@ -143,11 +143,15 @@ final class HttpApi {
 
   /** Whether anybody may ask for a path. */
   static boolean isOpen(String path) {
+    return isProbe(path) || Page.isOpen(path);
+  }
+
+  /** Whether it is a path for load balancers and orchestrators. */
+  static boolean isProbe(String path) {
     return path.equals("/healthz")
         || path.equals("/readyz")
         || path.equals("/primary")
-        || path.equals("/usable")
-        || Page.isOpen(path);
+        || path.equals("/usable");
   }
 
   void handle(HttpServerRequest request, PaneCalls calls) {

@@ -79,7 +79,10 @@ final class Reception {
     String path = String.valueOf(request.path());
     var unusedParameters = request.params(); // throws where they are malformed
     if (!isGrpc(request) && HttpApi.isOpen(path)) {
-      access.checkPlace(caller);
+      // A load balancer has no key, and learns no more than where one is set.
+      if (!HttpApi.isProbe(path) || caller.remote().isLoopbackAddress()) {
+        access.checkPlace(caller);
+      }
       if (!page.handle(request)) {
         http.handle(request, calls);
       }

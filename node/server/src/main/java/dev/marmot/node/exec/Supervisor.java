@@ -18,6 +18,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,9 @@ public final class Supervisor implements AutoCloseable {
 
   private volatile @Nullable ApplicationRun run;
   private volatile @Nullable String warning;
-  private volatile boolean silent;
+  private volatile State state = State.STOPPED;
+  private volatile Duration healthyFor = Duration.ZERO;
+  private volatile BooleanSupplier onTrial = () -> false;
   private volatile String stopSignal = "TERM";
   private volatile boolean closed;
   private volatile boolean ended;
@@ -81,6 +84,28 @@ public final class Supervisor implements AutoCloseable {
     access.beforeRelease(this::release);
   }
 
+  /** What the application does on this node. */
+  public enum State {
+    STOPPED,
+    STARTING,
+    HEALTHY,
+    UNHEALTHY
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /** For how long its present run has been healthy. */
+  Duration healthyFor() {
+    return healthyFor;
+  }
+
+  /** While this holds, another node takes over after the first failure. */
+  void onTrialIf(BooleanSupplier untried) {
+    onTrial = untried;
+  }
+
   /** Starts the application as soon as this node serves. */
   public void start() {
     thread.start();
@@ -88,7 +113,9 @@ public final class Supervisor implements AutoCloseable {
 
   /** For the status: the last failure, until a run has lasted. */
   public List<String> warnings() {
-    return Stream.of(warning, silent ? "the application does not pass its health check" : null)
+    return Stream.of(
+            warning,
+            state == State.UNHEALTHY ? "the application does not pass its health check" : null)
         .filter(Objects::nonNull)
         .toList();
   }
@@ -205,6 +232,7 @@ public final class Supervisor implements AutoCloseable {
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
+      state = State.STARTING;
       health = command.health().map(HealthCheck::new);
       health.ifPresent(HealthCheck::start);
       meters.running(true);
@@ -229,8 +257,10 @@ public final class Supervisor implements AutoCloseable {
       current.renewDeadline();
       boolean healthy = health.map(HealthCheck::isHealthy).orElse(true);
       meters.healthy(healthy);
-      silent = !healthy && current.age().compareTo(USUAL_START) > 0;
-      policy.running(health.map(HealthCheck::healthyFor).orElseGet(current::age));
+      boolean late = current.age().compareTo(USUAL_START) > 0 || state != State.STARTING;
+      state = healthy ? State.HEALTHY : late ? State.UNHEALTHY : State.STARTING;
+      healthyFor = health.map(HealthCheck::healthyFor).orElseGet(current::age);
+      policy.running(healthyFor);
       if (policy.failures() == 0) {
         warning = null;
       }
@@ -266,7 +296,8 @@ public final class Supervisor implements AutoCloseable {
     health.ifPresent(HealthCheck::close);
     Ending ending = current.stop(signal, command.grace());
     run = null;
-    silent = false;
+    state = State.STOPPED;
+    healthyFor = Duration.ZERO;
     meters.running(false);
     meters.healthy(false);
     return ending;
@@ -291,7 +322,8 @@ public final class Supervisor implements AutoCloseable {
     meters.failed();
     nextStart = System.nanoTime() + delay.toNanos();
     warnUntil = System.nanoTime() + policy.absence().toNanos();
-    if (policy.shouldStepDown() && access.view().role() == WriterRole.PRIMARY) {
+    if ((policy.shouldStepDown() || onTrial.getAsBoolean())
+        && access.view().role() == WriterRole.PRIMARY) {
       steppingDown =
           access.stepDown("the application keeps failing", policy.absence()).toCompletableFuture();
     }

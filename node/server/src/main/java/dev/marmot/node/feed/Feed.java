@@ -18,27 +18,32 @@ import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.feed.FeedGapException;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * The change feed and the snapshot store of a node (docs/guides/change-feed.md). Without the option
- * it has no thread and no file. Thread-safe.
+ * it keeps a mirror only where a deposed primary may have to roll back alone. Thread-safe.
  */
 public final class Feed implements AutoCloseable {
   private final FeedParts parts;
   private final SnapshotSaver saver;
-  private final Optional<MirrorKeeper> keeper;
+  private final MirrorKeeper keeper;
+  private final BooleanSupplier rollsBackAlone;
+  private final MirrorView mirror;
   private final Optional<Archivist> archivist;
   private final Duties duties;
   private final SinksHandler sinks;
@@ -60,11 +65,27 @@ public final class Feed implements AutoCloseable {
             new MirrorView(),
             dealer.book());
     this.saver = saver;
+    this.rollsBackAlone = () -> rollsBackAlone(config, replicator, raft);
+    boolean enabled = config.feed().enabled();
+    // A mirror without a spool must never be taken for the feed's.
+    FeedParts mirrored =
+        enabled
+            ? parts
+            : new FeedParts(
+                config,
+                rollbackDirectory(config),
+                parts.options(),
+                parts.charset(),
+                new MirrorView(),
+                dealer.book());
+    this.mirror = mirrored.view();
     this.keeper =
-        config.feed().enabled()
-            ? Optional.of(
-                new MirrorKeeper(parts, dealer.book().states().getCluster(), replicator, raft))
-            : Optional.empty();
+        new MirrorKeeper(
+            mirrored,
+            dealer.book().states().getCluster(),
+            replicator,
+            raft,
+            enabled ? () -> true : rollsBackAlone);
     this.archivist = config.feed().store().map(where -> new Archivist(parts, where, saver));
     this.duties = new Duties(parts, raft, archivist);
     this.sinks = new SinksHandler(parts, duties);
@@ -74,12 +95,29 @@ public final class Feed implements AutoCloseable {
     return config.raft().directory().resolve("feed");
   }
 
+  private static Path rollbackDirectory(NodeConfig config) {
+    return config.raft().directory().resolve("rollback");
+  }
+
+  /** Whether this server and the witnesses are a majority, while another may be the primary. */
+  private static boolean rollsBackAlone(NodeConfig config, Replicator replicator, RaftNode raft) {
+    int witnesses = raft.witnesses().size();
+    return witnesses > 0
+        && replicator.state().writers().hasPrimary()
+        && config.replication().schema().replicates()
+        && raft.servers().size() > 1
+        && 2 * (witnesses + 1) > raft.status().get(0).voters().size();
+  }
+
   /** Call it once the node replicates. */
-  public void start() {
-    if (keeper.isPresent()) {
-      keeper.get().start();
+  public void start() throws IOException {
+    if (parts.config().feed().enabled()) {
+      if (Files.exists(rollbackDirectory(parts.config()))) {
+        FileTrees.delete(rollbackDirectory(parts.config()));
+      }
       duties.start();
     }
+    keeper.start();
   }
 
   /** The calls of operators that it answers. */
@@ -107,11 +145,11 @@ public final class Feed implements AutoCloseable {
 
   /** A snapshot of the mirror, if there is one at this position or later. */
   public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
-    Optional<MirrorView.Ready> mirror =
-        parts.view().ready().filter(ready -> ready.span().newest() >= position);
-    return mirror.isEmpty()
+    Optional<MirrorView.Ready> found =
+        mirror.ready().filter(ready -> ready.span().newest() >= position);
+    return found.isEmpty()
         ? Optional.empty()
-        : Optional.of(Mirror.snapshot(mirror.get().file(), target));
+        : Optional.of(Mirror.snapshot(found.get().file(), target));
   }
 
   /** What is kept, and how far each sink is. */
@@ -121,8 +159,11 @@ public final class Feed implements AutoCloseable {
 
   /** What a ready node tells, too. */
   public List<String> warnings() {
-    if (keeper.isEmpty()) {
-      return List.of();
+    if (!parts.config().feed().enabled()) {
+      String waiting = mirror.waiting();
+      return waiting.isEmpty() || !rollsBackAlone.getAsBoolean()
+          ? List.of()
+          : List.of("after a failover, this node needs the other server to return: " + waiting);
     }
     SinksReply now = status();
     return Stream.concat(
@@ -187,7 +228,7 @@ public final class Feed implements AutoCloseable {
     try {
       duties.close();
     } finally {
-      keeper.ifPresent(MirrorKeeper::close);
+      keeper.close();
     }
   }
 }

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,12 +49,13 @@ final class MirrorKeeper implements AutoCloseable {
   private final OrderedLogs logs;
   private final Path directory;
   private final Loop loop;
+  private final BooleanSupplier wanted;
   private final Backoff backoff = new Backoff(Duration.ofMinutes(10));
 
   /** Begins the name of a mirror that was made of this file, for this cluster and these tables. */
   private final String prefix;
 
-  private @Nullable Following following;
+  private volatile @Nullable Following following;
   private SpoolSpan span = new SpoolSpan(-1, -1, 0);
   private long roundNanos = System.nanoTime();
   private long goal = -1;
@@ -68,8 +70,16 @@ final class MirrorKeeper implements AutoCloseable {
   /**
    * Opens the mirror that is there. Call it before the logs hand over entries: their chunks must be
    * kept for it.
+   *
+   * @param wanted while it is not, there is no mirror. Without the feed it has no spool
    */
-  MirrorKeeper(FeedParts parts, String cluster, Replicator replicator, OrderedLogs logs) {
+  MirrorKeeper(
+      FeedParts parts,
+      String cluster,
+      Replicator replicator,
+      OrderedLogs logs,
+      BooleanSupplier wanted) {
+    this.wanted = wanted;
     this.parts = parts;
     this.replicator = replicator;
     this.logs = logs;
@@ -80,9 +90,19 @@ final class MirrorKeeper implements AutoCloseable {
                 NameIds.of(
                     cluster + " " + replicator.state().file() + " " + parts.options().excluded()));
     this.loop = new Loop(parts.config().self() + "-mirror", this::step);
-    replicator.onEntry(loop::wake);
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(Files.createDirectories(directory), prefix + "*.db")) {
+    replicator.onEntry(
+        () -> {
+          if (following != null || parts.config().feed().enabled()) {
+            loop.wake();
+          }
+        });
+    if (Files.exists(directory)) {
+      reopen();
+    }
+  }
+
+  private void reopen() {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, prefix + "*.db")) {
       for (Path file : files) {
         if (parts
             .config()
@@ -105,13 +125,29 @@ final class MirrorKeeper implements AutoCloseable {
 
   private long step() throws InterruptedException {
     try {
-      return following == null ? make() : advance(following);
+      if (!wanted.getAsBoolean()) {
+        discard();
+        return ROUND_MILLIS;
+      }
+      Following now = following;
+      return now == null ? make() : advance(now);
     } catch (IOException | RuntimeException e) {
       if (!Thread.currentThread().isInterrupted()) {
         giveUp(e);
       }
       backoff.pause();
       return 0;
+    }
+  }
+
+  private void discard() throws IOException {
+    if (following != null) {
+      parts.view().hide("it is not needed");
+      replicator.chunks().keepFor(null);
+      closeMirror();
+    }
+    if (Files.exists(directory)) {
+      FileTrees.delete(directory);
     }
   }
 
@@ -132,7 +168,12 @@ final class MirrorKeeper implements AutoCloseable {
       Path file = directory.resolve(prefix + UUID.randomUUID() + ".db");
       follow(Files.move(((SqliteSnapshot) donation.seal()).path(), file));
     }
-    log.atInfo().addKeyValue("position", span.newest()).log("the feed begins here");
+    log.atInfo()
+        .addKeyValue("position", span.newest())
+        .log(
+            parts.config().feed().enabled()
+                ? "the feed begins here"
+                : "keeping a mirror for rollbacks");
     return 0;
   }
 
@@ -140,6 +181,9 @@ final class MirrorKeeper implements AutoCloseable {
     Mirror mirror = Mirror.open(file, parts.options());
     Following now;
     try {
+      if (!parts.config().feed().enabled()) {
+        mirror.withoutSpool();
+      }
       now = new Following(file, mirror, new MirrorApplier(logs, replicator.chunks(), mirror));
     } catch (RuntimeException e) {
       mirror.close();
@@ -198,7 +242,7 @@ final class MirrorKeeper implements AutoCloseable {
 
   /** Whatever is wrong with a mirror must not hold the cluster back; a full disk even gets room. */
   private void giveUp(Exception why) {
-    log.atWarn().addKeyValue("reason", why.getMessage()).log("rebuilding the mirror of the feed");
+    log.atWarn().addKeyValue("reason", why.getMessage()).log("rebuilding the mirror");
     log.atDebug().setCause(why).log("the mirror failed");
     parts.view().hide("its mirror is being rebuilt: " + why.getMessage());
     replicator.chunks().keepFor(null);

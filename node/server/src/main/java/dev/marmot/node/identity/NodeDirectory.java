@@ -184,6 +184,16 @@ public final class NodeDirectory implements AutoCloseable {
     }
   }
 
+  /** The last release of the application that was found healthy. */
+  public Optional<String> release() throws IOException {
+    return text("release");
+  }
+
+  /** Writes that durably. */
+  public void release(String name) throws IOException {
+    DurableFile.write(path.resolve("release"), name.getBytes(StandardCharsets.UTF_8));
+  }
+
   /** What the operator decided about a file that changed; empty when there is nothing to do. */
   public Optional<ResetNote> reset() throws IOException {
     Path file = path.resolve("reset");

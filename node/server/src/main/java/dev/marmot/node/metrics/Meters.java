@@ -103,7 +103,7 @@ public final class Meters implements Timings, AutoCloseable {
     recent =
         Timer.builder("delay")
             .publishPercentiles(0.5, 0.99)
-            .distributionStatisticExpiry(Duration.ofMinutes(1))
+            .distributionStatisticExpiry(Duration.ofSeconds(10))
             .register(new SimpleMeterRegistry());
     capturedRows =
         Counter.builder("marmot.captured.rows")
@@ -150,7 +150,7 @@ public final class Meters implements Timings, AutoCloseable {
   }
 
   /**
-   * How long changes of others took in the last minute, in milliseconds.
+   * How long changes of others took in the last ten seconds, in milliseconds.
    *
    * @param part of them that was as fast: 0.5 or 0.99
    */

@@ -2,6 +2,7 @@ package dev.marmot.node.primary;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.Deque;
 import java.util.List;

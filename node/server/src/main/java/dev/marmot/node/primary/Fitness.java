@@ -3,6 +3,7 @@ package dev.marmot.node.primary;
 import dev.marmot.node.config.ElectionConfig.Candidacy;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.apply.Fencing;
+import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.NodeId;

@@ -3,6 +3,8 @@ package dev.marmot.node.primary;
 import com.google.protobuf.Empty;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replication.lease.Election;
+import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;

@@ -1,6 +1,7 @@
 package dev.marmot.node.primary;
 
 import com.google.protobuf.Empty;
+import dev.marmot.node.replication.lease.LeaseVoter;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.LeaseRelease;
 import dev.marmot.proto.v1.LeaseReply;

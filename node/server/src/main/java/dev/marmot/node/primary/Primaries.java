@@ -7,6 +7,9 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Faults;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.lease.Election;
+import dev.marmot.node.replication.lease.Lease;
+import dev.marmot.node.replication.lease.LeaseVoter;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.PrimaryOrder;
 import dev.marmot.proto.v1.PrimaryOrderReply;
@@ -269,6 +272,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
                                         || one.getTerm() >= term),
                 "a node has not applied the new term"),
         jobs);
+  }
+
+  /** Whether this node's options and its vote let it be the primary. */
+  public boolean isEligible() {
+    return role.fitness.ineligibility(role.fitness.voters()).isEmpty();
   }
 
   /** What each member says about becoming the primary. */

@@ -6,6 +6,9 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.replication.Loop;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.lease.Election;
+import dev.marmot.node.replication.lease.Lease;
+import dev.marmot.node.replication.lease.LeaseVoter;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
@@ -14,6 +17,7 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -76,7 +80,9 @@ final class RoleKeeper implements AutoCloseable {
     this.voter = voter;
     this.loop = new Loop(node.self() + "-primary", this::step);
     this.lease = new Lease(self, config.lease());
-    this.election = new Election(self, raft, voter, lease, loop::wake);
+    this.election =
+        new Election(
+            self, new RaftElectorate(raft, config.lease()), voter, lease, new Random(), loop::wake);
     this.gate = new FileGate(replicator, store, loop::wake);
     this.fitness = new Fitness(self, config.candidacy(), replicator, store, raft);
   }

@@ -2,6 +2,7 @@ package dev.marmot.node.primary;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.PrimaryOrder;
 import dev.marmot.proto.v1.WriterChoice;

@@ -1,5 +1,5 @@
 /**
- * Which node may write: the election of a primary, its lease, and handovers. Others use {@link
+ * Which node may write: the role that follows from term and lease, and handovers. Others use {@link
  * dev.marmot.node.primary.WriteAccess}. The decisions are made on the thread {@code n1-primary}.
  */
 @NullMarked

@@ -3,6 +3,7 @@ package dev.marmot.node.proxy;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ProxyConfig;
 import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.NodeId;
@@ -74,6 +75,11 @@ public final class HttpProxy implements AutoCloseable {
                     .setMaxChunkSize(BodyMemory.REQUEST_CHUNK_BYTES)
                     .setIdleTimeout(stalledSeconds(config))
                     .setAcceptBacklog(BACKLOG));
+  }
+
+  /** For the status. */
+  public ProxySummary summary() {
+    return meters.summary();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.marmot.node.proxy;
 
+import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.Failures;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,6 +29,7 @@ public final class ProxyMeters {
   private final Timer confirmations;
   private final AtomicInteger held = new AtomicInteger();
   private final AtomicInteger connections = new AtomicInteger();
+  private final AtomicLong failed = new AtomicLong();
   private long warnedNanos = System.nanoTime() - WARN_NANOS;
 
   public ProxyMeters(MeterRegistry registry) {
@@ -58,6 +61,15 @@ public final class ProxyMeters {
         .register(registry);
   }
 
+  /** Thread-safe. */
+  ProxySummary summary() {
+    return ProxySummary.newBuilder()
+        .setConnections(connections.get())
+        .setHeld(held.get())
+        .setFailed(failed.get())
+        .build();
+  }
+
   void confirmed(long nanos) {
     confirmations.record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -74,6 +86,7 @@ public final class ProxyMeters {
     String outcome = failure == null ? "answered" : "disconnected";
     if (failure instanceof ProxyFault fault) {
       outcome = fault.sent() ? "unknown" : "not_sent";
+      failed.incrementAndGet();
       report(fault, outcome);
     }
     Objects.requireNonNull(requests.get(outcome)).increment();

@@ -34,6 +34,7 @@ class ExecConfigTest {
                 "serve --password=hunter2",
                 Duration.ofSeconds(5),
                 Set.of("AUTH_KEY", "B"),
+                Optional.empty(),
                 Optional.empty()));
     assertThat(config.options()).containsEntry("exec", "set");
     assertThat(config.toString()).doesNotContain("hunter2");

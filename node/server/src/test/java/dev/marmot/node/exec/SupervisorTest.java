@@ -329,7 +329,11 @@ class SupervisorTest {
   private ApplicationCommand command(String script, Duration grace) {
     return new ApplicationCommand(
         new ExecConfig(
-            "cd '%s'; %s".formatted(folder, script), grace, Set.of("MARMOT_USER"), health),
+            "cd '%s'; %s".formatted(folder, script),
+            grace,
+            Set.of("MARMOT_USER"),
+            health,
+            Optional.empty()),
         new NodeId(2),
         folder.resolve("app.db"));
   }

@@ -10,6 +10,7 @@ import dev.marmot.node.replication.Timings.Step;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.CertificateStatus;
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.ShardStatus;
 import dev.marmot.proto.v1.ShardsReply;
@@ -80,7 +81,8 @@ class MetersTest {
             false,
             false,
             false,
-            List.of()));
+            List.of(),
+            KeyState.getDefaultInstance()));
   }
 
   @Test
@@ -125,6 +127,7 @@ class MetersTest {
   @ValueSource(strings = {"marmot-alerts.yml", "marmot-dashboard.json"})
   void queries_takeRatesOfCountersOnly(String file) throws IOException {
     var unused = new ApplicationMeters(meters.registry());
+    var unusedProxy = new ProxyMeters(meters.registry());
     arrives(2, 1);
     String metrics = scrape();
     assertThat(

@@ -226,6 +226,8 @@ final class Recognition implements AutoCloseable {
       RowMapping mapping = new RowMapping(was.table(), match.known(), match.after(), table, stored);
       rows.differences(
           mapping,
+          is.keyKind() == TableSchema.KeyKind.DECLARED
+              && Bookkeeping.load(now).writers().hasOneWriter(),
           number == is.id()
               ? differing.of(is)
               : late.filter(table.id(), rows, differing.ofRebuilt(is)));

@@ -96,13 +96,15 @@ final class TableComparison implements AutoCloseable {
   /**
    * Tells the keys of all rows that are not what the mapping makes of the former ones: others, gone
    * or new.
+   *
+   * @param rowids whether a row differs if only its rowid does
    */
-  void differences(RowMapping mapping, Sink keys) throws SQLException {
+  void differences(RowMapping mapping, boolean rowids, Sink keys) throws SQLException {
     long[] common = new long[1];
     pairs(
         (was, is) -> {
           common[0] += is == null ? 0 : 1;
-          if (is == null || !same(mapping, was, is)) {
+          if (is == null || !same(mapping, was, is) || (rowids && was.rowid() != is.rowid())) {
             keys.add(is == null ? was.key() : is.key());
           }
           return true;

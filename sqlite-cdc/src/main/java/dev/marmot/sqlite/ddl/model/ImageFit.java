@@ -177,7 +177,8 @@ public final class ImageFit {
         image.resent(),
         image.movable(),
         image.ownership(),
-        edit(image));
+        edit(image),
+        image.originRowid());
   }
 
   /** A column that the writer of a patch did not know counts as unchanged. */

@@ -109,6 +109,7 @@ final class Batch {
 
   private void note(ChangeSet changes) {
     last.put(changes.origin(), changes.applied());
+    tx.keyState(changes.keys(), rowRules.isOwn(changes));
     if (rowRules.isOwn(changes)) {
       ownSeq = Math.max(ownSeq, changes.maxSeq());
     }

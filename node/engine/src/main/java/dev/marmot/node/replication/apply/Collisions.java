@@ -46,6 +46,7 @@ final class Collisions {
   private final ChangeSet changes;
   private final boolean own;
   private final long position;
+  private final int self;
   private final List<Conflict> removed = new ArrayList<>();
   private final List<RowImage> left = new ArrayList<>();
   private boolean displaced;
@@ -56,7 +57,9 @@ final class Collisions {
       ProtocolRules rules,
       ChangeSet changes,
       boolean own,
-      long position) {
+      long position,
+      int self) {
+    this.self = self;
     this.tx = tx;
     this.window = window;
     this.rules = rules;
@@ -98,7 +101,7 @@ final class Collisions {
     for (ReplicaRow collider : colliders) {
       if (collider.pending().isEmpty()) {
         displace(collider, row.image());
-      } else if (own || !collider.setAside()) {
+      } else if (own || !(collider.setAside() || rollsBack(collider))) {
         blocked = true;
       }
     }
@@ -119,6 +122,18 @@ final class Collisions {
                       .forEach(before -> displaceHidden(before, row.image())));
     }
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
+  }
+
+  /** An unsent row of a deposed primary yields to what its successor has acknowledged. */
+  private boolean rollsBack(ReplicaRow pending) {
+    boolean deposed = tx.hasOneWriter() && rules.keep(Rule.UNSENT_ROWS_YIELD);
+    if (deposed) {
+      tx.conflict(
+          new Conflict(
+              pending.image().plain(), self, changes.origin(), position, Reason.ROLLED_BACK));
+      pending.delete();
+    }
+    return deposed;
   }
 
   /** Whether the image's writer knew the table's UNIQUE indexes. */

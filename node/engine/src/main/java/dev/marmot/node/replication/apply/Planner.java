@@ -283,7 +283,8 @@ public final class Planner {
         record.getUnfinished(),
         record.getResendsYield(),
         record.getUndoable(),
-        record.getChecksumsList());
+        record.getChecksumsList(),
+        record.getKeys());
   }
 
   private static List<RowImage> withPresentHashes(ChangeSetId id, List<RowImage> rows) {

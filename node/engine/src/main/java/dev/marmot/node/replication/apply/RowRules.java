@@ -141,7 +141,7 @@ public final class RowRules {
     if (!own) {
       tx.expect(changes.rows());
     }
-    Collisions collisions = new Collisions(tx, window, rules, changes, own, position);
+    Collisions collisions = new Collisions(tx, window, rules, changes, own, position, self);
     MergeRules merging = MergeRules.of(tx, window, rules, applying, self);
     Pass pass = new Pass(applying, collisions, merging);
     Optional<UneditedRows> unedited =

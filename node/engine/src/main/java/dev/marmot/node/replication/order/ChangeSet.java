@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.order;
 
+import dev.marmot.proto.v1.KeyState;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.TableChecksum;
 import dev.marmot.sqlite.Edit;
@@ -21,6 +22,7 @@ import java.util.List;
  * @param resendsYield its resent rows lose against writes that the origin had not seen
  * @param undoable its writes are undone where they violate a constraint of a table that merges
  * @param checksums of the tables that schema changes rewrote, with these rows applied
+ * @param keys what a single writer's file has besides its rows
  */
 public record ChangeSet(
     ChangeSetId id,
@@ -34,7 +36,8 @@ public record ChangeSet(
     boolean unfinished,
     boolean resendsYield,
     boolean undoable,
-    List<TableChecksum> checksums) {
+    List<TableChecksum> checksums,
+    KeyState keys) {
   public ChangeSet {
     rows = List.copyOf(rows);
     schema = List.copyOf(schema);
@@ -44,7 +47,20 @@ public record ChangeSet(
   /** One that changes no schema. */
   public ChangeSet(
       ChangeSetId id, long maxSeq, LogRow newest, long file, long base, List<RowImage> rows) {
-    this(id, maxSeq, newest, file, base, rows, List.of(), 0, false, false, false, List.of());
+    this(
+        id,
+        maxSeq,
+        newest,
+        file,
+        base,
+        rows,
+        List.of(),
+        0,
+        false,
+        false,
+        false,
+        List.of(),
+        KeyState.getDefaultInstance());
   }
 
   /** What is the newest of its origin once it is applied. */
@@ -78,7 +94,8 @@ public record ChangeSet(
         unfinished,
         resendsYield,
         undoable,
-        checksums);
+        checksums,
+        keys);
   }
 
   /** Whether any row says what was done to it. */

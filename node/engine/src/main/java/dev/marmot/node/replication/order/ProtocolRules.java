@@ -160,6 +160,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     INSTALL_ROLLS_BACK,
     /** No part of a single writer's transaction counts before the last one is in the order log. */
     PARTS_AWAIT_THE_LAST,
+    /** A kept row of a deposed primary takes no unique value from a row of its successor. */
+    UNSENT_ROWS_YIELD,
     /** No commit is confirmed that a rollback may have removed. */
     ROLLBACK_FAILS_RECEIPTS,
     /** A key that holds the key of a row that moves follows it, as in a join table. */

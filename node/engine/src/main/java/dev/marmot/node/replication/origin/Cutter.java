@@ -120,6 +120,9 @@ public final class Cutter {
         .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
         .setUndoable(undoable.getAsBoolean())
         .addAllChecksums(captured.checksums());
+    if (captured.keys().getSerializedSize() > 0) {
+      record.setKeys(captured.keys());
+    }
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());
     }

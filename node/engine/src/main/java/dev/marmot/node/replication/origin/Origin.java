@@ -118,6 +118,11 @@ public final class Origin {
     store.sendEditsIf(
         () -> options.allowed().test(WireFeature.MERGING),
         () -> options.allowed().test(WireFeature.INCREMENTS));
+    store.sendKeyStateIf(
+        () ->
+            options.allowed().test(WireFeature.KEY_STATE)
+                && decided.get().writers().hasOneWriter()
+                && decided.get().writers().primary() == self);
     this.recordSender = new RecordSender(proposals, rules);
   }
 

@@ -29,7 +29,10 @@ enum Fault {
   COMPACTION,
   /** A live node's epoch is ended. */
   EXPIRED_EPOCH,
-  /** A node becomes the primary before the former writers have sent their commits. */
+  /**
+   * The primary loses links, so that its lease expires. Without one, a switch to a primary is
+   * forced.
+   */
   FAILOVER;
 
   static Set<Fault> draw(RandomGenerator random) {

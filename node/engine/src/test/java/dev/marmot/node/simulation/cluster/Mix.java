@@ -1,5 +1,6 @@
 package dev.marmot.node.simulation.cluster;
 
+import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.simulation.oracle.Workload;
 import dev.marmot.sqlite.MergeRule;
@@ -24,11 +25,12 @@ record Mix(long seed, Set<Workload> workloads, Set<Fault> faults, Set<String> le
     Mix mutated = new Mix(seed, workloads, faults, Set.of(rule));
     if (mutated.leftOut(ProtocolRules.Rule.class).isEmpty()
         && mutated.leftOut(MergeRule.class).isEmpty()
+        && mutated.leftOut(LeaseRule.class).isEmpty()
         && mutated.leftOut(SchemaRule.class).isEmpty()) {
       throw new IllegalArgumentException(
           "cannot leave out "
               + rule
-              + ": name a constant of ProtocolRules.Rule, MergeRule or SchemaRule");
+              + ": name a constant of ProtocolRules.Rule, MergeRule, LeaseRule or SchemaRule");
     }
     return mutated;
   }

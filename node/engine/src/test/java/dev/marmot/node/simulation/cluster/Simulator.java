@@ -1,5 +1,6 @@
 package dev.marmot.node.simulation.cluster;
 
+import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.simulation.SimulatedRaft;
@@ -44,6 +45,9 @@ final class Simulator implements AutoCloseable {
   private Set<Workload> workloads = Set.of();
   private List<Fault> faults = List.of();
 
+  /** In rounds with failovers. */
+  private Optional<Elections> elections = Optional.empty();
+
   /**
    * @param directory an empty one
    */
@@ -72,6 +76,17 @@ final class Simulator implements AutoCloseable {
       faults = mostOf(mix.faults());
       log.note("round " + round + ", faults: " + faults);
       applications.begin(workloads, roles.primary());
+      if (faults.contains(Fault.FAILOVER) && mix.workloads().contains(Workload.MODE_SWITCHES)) {
+        elections =
+            Optional.of(
+                new Elections(
+                    servers,
+                    raft,
+                    applications.round(),
+                    random,
+                    log,
+                    mix.leftOut(LeaseRule.class)));
+      }
       int steps = 50 << random.nextInt(4);
       for (int i = 0; i < steps; i++) {
         advance(Duration.ofMillis(random.nextInt(60)));
@@ -79,6 +94,7 @@ final class Simulator implements AutoCloseable {
       }
       log.count("steps", steps);
       recover();
+      elections = Optional.empty();
       findings = applications.judge();
     }
     raft.events().forEach(log::count);
@@ -179,6 +195,10 @@ final class Simulator implements AutoCloseable {
         return replace(server);
       }
       case FAILOVER -> {
+        if (roles.primary() != 0 && elections.isPresent()) {
+          elections.get().cutLinks(servers.get(roles.primary() - 1));
+          return true;
+        }
         return workloads.contains(Workload.MODE_SWITCHES) && roles.switchTo(server, true);
       }
     }
@@ -233,6 +253,7 @@ final class Simulator implements AutoCloseable {
     log.note("faults end");
     raft.compact(false);
     raft.slowDisks(false);
+    elections.ifPresent(Elections::heal);
     servers.forEach(SqliteServer::heal);
     for (int second = 0; second < RECOVERY_SECONDS; second++) {
       advance(Duration.ofSeconds(1));
@@ -263,11 +284,13 @@ final class Simulator implements AutoCloseable {
     return raft.isIdle()
         && !roles.isSwitching()
         && servers.stream().allMatch(it -> it.process().isIdleAt(raft.position()))
+        && elections.map(it -> it.isServed(stores.get(0).state().writers())).orElse(true)
         && stores.stream().noneMatch(it -> UncertainTables.compare(it, stores));
   }
 
   private void advance(Duration time) {
     servers.forEach(server -> server.time.sleep(time));
+    elections.ifPresent(it -> it.advance(time));
   }
 
   /**

@@ -42,6 +42,7 @@ final class SimulatorTest {
     Set<String> missing =
         new TreeSet<>(
             List.of(
+                "elections",
                 "rollbacks",
                 "snapshots installed",
                 "concurrent pairs",
@@ -97,6 +98,7 @@ final class SimulatorTest {
     "EACH_ONCE, 2, COUNTERS LOSSY_NETWORK",
     "SYNC_BEFORE_SENDING, 2, PATCHES POWER_LOSS",
     "NEW_ROWS_ARE_SENT, 1, SCHEMA",
+    "ONE_HOLDER, 1, COUNTERS MODE_SWITCHES FAILOVER",
     "TERM_ENDS_EPOCHS, 4, COUNTERS MODE_SWITCHES FAILOVER PARTITION",
     "ROLLBACK_FAILS_RECEIPTS, 2, COUNTERS MODE_SWITCHES FAILOVER",
   })

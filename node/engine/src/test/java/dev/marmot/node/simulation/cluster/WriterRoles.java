@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands in for the operator and the lease: it proposes terms, and opens and closes the files as
- * the nodes learn of them. The terms, fencing and rollback are the production code's.
+ * Stands in for the operator: it proposes terms, and opens and closes the files as the nodes learn
+ * of them. The terms, fencing and rollback are the production code's.
  */
 final class WriterRoles {
   /**

@@ -226,6 +226,59 @@ final class DeposedPrimaryTest {
     assertThat(rows(1)).isEqualTo(rows(2)).containsExactly("1:ann", "2:bob", "3:too");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void keptByTheOperator_anUnsentRowTakesNoUniqueValue_onlyByItsRule(boolean rule)
+      throws SQLException {
+    start(false, rule ? Set.of() : Set.of(Rule.UNSENT_ROWS_YIELD));
+    write(1, "INSERT INTO users VALUES(100, 'bob')");
+    failOver(false);
+
+    node(1).applier().fencing().waive(node(1).store(), node(2).applier().state().position());
+    work(1);
+    elect(1, false);
+    work(1, 2);
+
+    assertThat(rows(1))
+        .isEqualTo(rows(2))
+        .containsExactlyInAnyOrder("1:ann", rule ? "2:bob" : "100:bob", "101:unsent", "102:too");
+    assertThat(node(1).conflicts())
+        .extracting(entry -> entry.conflict().reason())
+        .containsExactly(rule ? Conflict.Reason.ROLLED_BACK : Conflict.Reason.DISPLACED);
+  }
+
+  @Test
+  void onAStandby_aTableThatDoesNotReplicateRefusesWrites_untilTheNodeIsPrimary()
+      throws SQLException {
+    start(false, Set.of());
+    try (SqlFile standby = new SqlFile(directory.resolve("n1.db"))) {
+      standby.run("CREATE TABLE \"it's\"(name TEXT PRIMARY KEY, price REAL)");
+      standby.run("INSERT INTO \"it's\" VALUES(NULL, 1)");
+      work(1, 2);
+      elect(2, false);
+      work(1, 2);
+      List<String> writes =
+          List.of(
+              "INSERT INTO \"it's\" VALUES(2, 2)",
+              "UPDATE \"it's\" SET price = 3",
+              "DELETE FROM \"it's\"");
+
+      node(1).store().refuseWrites(Optional.of("ask node 2"));
+      for (String sql : writes) {
+        assertThatThrownBy(() -> standby.run(sql)).hasMessageContaining("ask node 2");
+      }
+      write(2, "INSERT INTO users(name) VALUES('bob')");
+      work(2, 1);
+      assertThat(rows(1)).containsExactly("1:ann", "2:bob");
+      assertThat(node(1).store().schema().unreplicated()).containsExactly("it's");
+
+      node(1).store().refuseWrites(Optional.empty());
+      for (String sql : writes) {
+        standby.run(sql);
+      }
+    }
+  }
+
   @Test
   void oversizedRow_isKeptInACopyOfTheFile_alsoAfterARestartOfTheClosedFile() throws Exception {
     start(false, Set.of());

@@ -59,10 +59,13 @@ final class PrimaryTermsTest {
     }
   }
 
-  /** Two that need more than these schedules have are left out in {@link DeposedPrimaryTest}. */
+  /** Those that need more than these schedules have are left out in {@link DeposedPrimaryTest}. */
   static Stream<Rule> rules() {
     return Rule.ofTerms().stream()
-        .filter(rule -> rule != Rule.FENCED_NODE_STOPS && rule != Rule.PARTS_AWAIT_THE_LAST);
+        .filter(
+            rule ->
+                !Set.of(Rule.FENCED_NODE_STOPS, Rule.PARTS_AWAIT_THE_LAST, Rule.UNSENT_ROWS_YIELD)
+                    .contains(rule));
   }
 
   @ParameterizedTest

@@ -184,7 +184,8 @@ public final class NodeControl implements ControlPlane {
 
   @Override
   public Readiness readiness() {
-    List<String> reasons = health.reasons();
+    List<String> reasons = new ArrayList<>(health.reasons());
+    node.served().obstacle().ifPresent(reasons::add);
     if (node.store().doubt().isPresent()) {
       return new Readiness(false, reasons, List.of()); // it cannot be asked for more
     }

@@ -17,7 +17,8 @@ public record NodeParts(
     Replicator replicator,
     RaftNode raft,
     PeerWatch peers,
-    Primaries primaries) {
+    Primaries primaries,
+    Served served) {
   /**
    * Up to where a log is applied. The shards' logs are staging: what of them is applied shows in
    * the order log.

@@ -98,6 +98,7 @@ final class SummaryHandler {
             .setLongestApplyMillis(node.replicator().counts().longestMillis())
             .setRaftBytes(raftBytes(now))
             .setDatabaseBytes(database.toFile().length() + wal.toFile().length());
+    node.served().describe(summary);
     List<String> reasons = health.reasons();
     reasons.stream().findFirst().ifPresent(summary::setProblem);
     try {

@@ -1,39 +1,31 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.replication.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.LeaseRelease;
 import dev.marmot.proto.v1.LeaseReply;
-import dev.marmot.raft.LogId;
-import dev.marmot.raft.LogPosition;
-import dev.marmot.raft.Member;
-import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.WriterTerm;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Renews the primary's lease, or stands for election when that has expired. A candidate first gets
  * the lease from a majority, then proposes its term to the order log. Thread-safe; {@link #step}
  * belongs to one thread.
  */
-final class Election {
+public final class Election {
   /** Among candidates that can take over, the better one first. */
-  static final Comparator<Map.Entry<Integer, Candidate>> BEST_FIRST =
+  public static final Comparator<Map.Entry<Integer, Candidate>> BEST_FIRST =
       Comparator.comparing((Map.Entry<Integer, Candidate> one) -> one.getValue().getLagging())
           .thenComparing(one -> !one.getValue().getPreferred())
           .thenComparing(Map.Entry::getKey);
 
-  private static final Logger log = LoggerFactory.getLogger(Election.class);
   private static final int RENEWALS_PER_LEASE = 10;
   private static final long ASK_AGAIN_MILLIS = 40;
   private static final long PROPOSE_AGAIN_MILLIS = 200;
@@ -43,7 +35,8 @@ final class Election {
   private static final long TURN_MILLIS = 200;
 
   private final int self;
-  private final RaftNode raft;
+  private final Electorate electorate;
+  private final RandomGenerator random;
   private final LeaseVoter voter;
   private final Lease lease;
   private final Runnable wake;
@@ -77,18 +70,26 @@ final class Election {
    *
    * @param sound whether it can go on as the primary
    */
-  record Situation(WriterTerm term, Set<Integer> voters, Candidate candidate, boolean sound) {}
+  public record Situation(
+      WriterTerm term, Set<Integer> voters, Candidate candidate, boolean sound) {}
 
-  Election(int self, RaftNode raft, LeaseVoter voter, Lease lease, Runnable wake) {
+  public Election(
+      int self,
+      Electorate electorate,
+      LeaseVoter voter,
+      Lease lease,
+      RandomGenerator random,
+      Runnable wake) {
     this.self = self;
-    this.raft = raft;
+    this.electorate = electorate;
+    this.random = random;
     this.voter = voter;
     this.lease = lease;
     this.wake = wake;
   }
 
   /** Returns the time of the next step. */
-  synchronized long step(Situation is, long now) {
+  public synchronized long step(Situation is, long now) {
     if (is.term().number() != term) {
       quietUntil = term < 0 ? 0 : now + lease.length(); // the new primary may not have asked yet
       term = is.term().number();
@@ -134,12 +135,12 @@ final class Election {
       return ask(is, term + 1, false, now);
     }
     withdraw(0);
-    quietUntil = now + ThreadLocalRandom.current().nextLong(TURN_MILLIS);
+    quietUntil = now + random.nextLong(TURN_MILLIS);
     return quietUntil;
   }
 
   /** How many nodes stand before this one. */
-  int rank(Situation is) {
+  public int rank(Situation is) {
     List<Integer> named = voter.known().successors();
     if (named.contains(self)) {
       return named.indexOf(self);
@@ -158,14 +159,8 @@ final class Election {
   }
 
   /** Safe to repeat: only one proposal for a term has an effect. */
-  void propose(WriterTerm before, int primary, boolean standbyWrites) {
-    var unused =
-        raft.propose(LogId.ORDER, EntryBuilder.term(before, primary, standbyWrites))
-            .exceptionally(
-                failure -> {
-                  log.atDebug().setCause(failure).log("term not committed, will be proposed again");
-                  return LogPosition.NONE;
-                });
+  public void propose(WriterTerm before, int primary, boolean standbyWrites) {
+    electorate.propose(EntryBuilder.term(before, primary, standbyWrites));
   }
 
   private synchronized long ask(Situation is, long number, boolean elected, long now) {
@@ -174,12 +169,11 @@ final class Election {
       long renewal = lease.length() / RENEWALS_PER_LEASE;
       askAt = now + (lease.usable() > 0 ? renewal : Math.min(renewal, ASK_AGAIN_MILLIS));
       Lease.Asked asked = lease.ask(number, elected, successors());
-      for (Member member : raft.members()) {
+      for (int member : electorate.members()) {
         var unused =
-            LeaseCalls.LEASE
-                .call(raft.to(member.id()), asked.request(), Duration.ofMillis(lease.length()))
-                .whenComplete(
-                    (reply, failure) -> answered(asked, member.id().value(), reply, is.voters()));
+            electorate
+                .ask(member, asked.request())
+                .whenComplete((reply, failure) -> answered(asked, member, reply, is.voters()));
       }
     }
     return askAt;
@@ -216,23 +210,18 @@ final class Election {
     if (asking) {
       asking = false;
       LeaseRelease release = lease.release(successor);
-      for (Member member : raft.members()) {
-        // Where it does not arrive, the grant expires.
-        var unused =
-            LeaseCalls.RELEASE.call(
-                raft.to(member.id()), release, Duration.ofMillis(lease.length()));
-      }
+      electorate.members().forEach(member -> electorate.release(member, release));
     }
   }
 
   /** Gives the lease to a successor. If that proposes no term in time, this node asks again. */
-  synchronized void offer(int successor) {
-    offeredUntil = Lease.now() + lease.length();
+  public synchronized void offer(int successor) {
+    offeredUntil = lease.time() + lease.length();
     withdraw(successor);
   }
 
   /** Holds the lease, or stops doing so, in a cluster that is about to get its first primary. */
-  void bid(boolean on) {
+  public void bid(boolean on) {
     bidding = on;
     wake.run();
   }

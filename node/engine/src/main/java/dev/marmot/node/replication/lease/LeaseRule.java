@@ -1,9 +1,9 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.replication.lease;
 
 /**
  * The rules of the lease that a simulation can leave out (docs/internals/protocol.md#the-lease).
  */
-enum LeaseRule {
+public enum LeaseRule {
   /** A voter grants the lease to one node at a time. */
   ONE_HOLDER,
   /** A voter that starts has forgotten its grant, and waits until that has expired. */

@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.replication.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.proto.v1.LeaseRelease;
@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** The grants that this node has collected. Times are milliseconds of {@link #now}. Thread-safe. */
-final class Lease {
+public final class Lease {
   private static final long ORIGIN = System.nanoTime();
 
   private final int self;
@@ -38,11 +38,12 @@ final class Lease {
   /** A request, and when it was made. Immutable. */
   record Asked(LeaseRequest request, long at) {}
 
-  Lease(int self, Duration length) {
+  public Lease(int self, Duration length) {
     this(self, new SecureRandom().nextLong(), length, Lease::now, Set.of());
   }
 
-  Lease(int self, long process, Duration length, LongSupplier clock, Set<LeaseRule> leftOut) {
+  public Lease(
+      int self, long process, Duration length, LongSupplier clock, Set<LeaseRule> leftOut) {
     this.self = self;
     this.process = process;
     this.millis = length.toMillis();
@@ -51,11 +52,16 @@ final class Lease {
   }
 
   /** A clock that setting the time of day does not move. */
-  static long now() {
+  public static long now() {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ORIGIN);
   }
 
-  long length() {
+  /** The present time on its clock. */
+  long time() {
+    return clock.getAsLong();
+  }
+
+  public long length() {
     return millis;
   }
 
@@ -104,12 +110,12 @@ final class Lease {
   }
 
   /** For how long no other node can get the lease. */
-  long left() {
+  public long left() {
     return Math.max(0, expiry - clock.getAsLong());
   }
 
   /** For how long it may be used. The last quarter is the application's time to stop. */
-  long usable() {
+  public long usable() {
     return Math.max(0, left() - millis / 4);
   }
 }

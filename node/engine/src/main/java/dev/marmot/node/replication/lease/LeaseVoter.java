@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.replication.lease;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.proto.v1.LeaseRelease;
@@ -37,7 +37,7 @@ public final class LeaseVoter {
    *
    * @param successors as the last primary named them
    */
-  record Known(long term, int primary, List<Integer> successors) {}
+  public record Known(long term, int primary, List<Integer> successors) {}
 
   /**
    * @param lease the longest that this node may have granted before its start
@@ -47,7 +47,7 @@ public final class LeaseVoter {
     this(lease, applied, Lease::now, Set.of());
   }
 
-  LeaseVoter(
+  public LeaseVoter(
       Duration lease, Supplier<WriterTerm> applied, LongSupplier millis, Set<LeaseRule> leftOut) {
     this.applied = applied;
     this.millis = millis;
@@ -57,11 +57,11 @@ public final class LeaseVoter {
   }
 
   /** Sets who is woken by a newer term or an offer; it must not block. */
-  void onNews(Runnable wake) {
+  public void onNews(Runnable wake) {
     onNews = wake;
   }
 
-  synchronized LeaseReply.Builder ask(LeaseRequest request) {
+  public synchronized LeaseReply.Builder ask(LeaseRequest request) {
     if (request.getElected() && request.getTerm() >= known().term()) {
       boolean news = request.getTerm() > heard.term();
       heard = new Known(request.getTerm(), request.getNode(), request.getSuccessorsList());
@@ -95,7 +95,7 @@ public final class LeaseVoter {
     return grant.getNode() == node && grant.getProcess() == process;
   }
 
-  synchronized void release(LeaseRelease release) {
+  public synchronized void release(LeaseRelease release) {
     boolean inOrder =
         release.getSent() > grant.getSent() || leftOut.contains(LeaseRule.RELEASE_IN_ORDER);
     if (!isOfHolder(release.getNode(), release.getProcess()) || !inOrder) {
@@ -117,7 +117,7 @@ public final class LeaseVoter {
     }
   }
 
-  synchronized Known known() {
+  public synchronized Known known() {
     WriterTerm file = applied.get();
     return file.number() > heard.term()
         ? new Known(file.number(), file.primary(), heard.successors())
@@ -130,7 +130,7 @@ public final class LeaseVoter {
   }
 
   /** When the present grant ends, or the last one ended. */
-  synchronized long expiry() {
+  public synchronized long expiry() {
     return expiry;
   }
 }

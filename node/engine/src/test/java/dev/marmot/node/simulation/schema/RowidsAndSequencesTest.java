@@ -1,0 +1,200 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Under a primary, every file has the rowids and sequences of a plain file. */
+final class RowidsAndSequencesTest {
+  private static final String TAGS = "(name TEXT PRIMARY KEY, n)";
+  private static final List<String> SCHEMA =
+      List.of(
+          "CREATE TABLE tags" + TAGS,
+          "CREATE TABLE people(name TEXT PRIMARY KEY, n UNIQUE)",
+          "CREATE VIRTUAL TABLE search USING fts5(name, content=people)",
+          "CREATE TRIGGER i AFTER INSERT ON people BEGIN INSERT INTO search(rowid, name) VALUES(new.rowid, new.name); END",
+          "CREATE TRIGGER d AFTER DELETE ON people BEGIN INSERT INTO search(search, rowid, name) VALUES('delete', old.rowid, old.name); END",
+          "CREATE TRIGGER u AFTER UPDATE ON people BEGIN INSERT INTO search(search, rowid, name) VALUES('delete', old.rowid, old.name); INSERT INTO search(rowid, name) VALUES(new.rowid, new.name); END",
+          "CREATE TABLE invoices(id INTEGER PRIMARY KEY AUTOINCREMENT, n UNIQUE)");
+  private static final List<String> QUESTIONS =
+      List.of(
+          "SELECT rowid || ':' || name || ':' || n FROM tags ORDER BY rowid",
+          "SELECT rowid || ':' || name || ':' || n FROM people ORDER BY rowid",
+          "SELECT people.name || ':' || search.rowid FROM people, search(people.name) ORDER BY 1",
+          "SELECT id || ':' || n FROM invoices ORDER BY id",
+          "SELECT name || ':' || seq FROM sqlite_sequence WHERE name = 'invoices' AND seq <> 0");
+
+  private final SharedLogs logs = new SharedLogs();
+  private final List<MigratingNode> nodes = new ArrayList<>();
+  private Random random = new Random(1);
+  private long now;
+  @TempDir Path directory;
+
+  @AfterEach
+  void close() throws SQLException {
+    for (MigratingNode node : nodes) {
+      node.close();
+    }
+  }
+
+  private void start() throws SQLException {
+    InstantSource clock = new MigrationsTrial.QuickClock();
+    SchemaPace pace =
+        new SchemaPace(
+            Duration.ofMillis(25), Duration.ofHours(1), MigratingNode.MANY_ROWS, Set.of());
+    for (int id = 1; id <= 2; id++) {
+      Path file = directory.resolve("n" + id + ".db");
+      RandomApplication application = new RandomApplication(id, file, random, false, line -> {});
+      run("n" + id + ".db", SCHEMA);
+      nodes.add(new MigratingNode(id, file, logs, clock, pace, application).withoutPowerLosses());
+      node(id).start();
+    }
+    work(1, 2);
+  }
+
+  private MigratingNode node(int id) {
+    return nodes.get(id - 1);
+  }
+
+  private void elect(int id) {
+    node(id).propose(EntryBuilder.term(node(id).applier().state().writers(), id, false));
+    work(1, 2);
+  }
+
+  private void work(int... ids) {
+    for (int round = 0; round < 4; round++) {
+      now += 1_000;
+      for (int id : ids) {
+        node(id).send(now);
+        logs.commitAll(random);
+        node(id).catchUp();
+      }
+    }
+  }
+
+  private void run(String file, List<String> transaction) throws SQLException {
+    try (SqlFile sql = new SqlFile(directory.resolve(file))) {
+      sql.run("BEGIN");
+      for (String statement : transaction) {
+        sql.run(statement);
+      }
+      sql.run("COMMIT");
+    }
+  }
+
+  private List<String> answers(String file) throws SQLException {
+    List<String> all = new ArrayList<>();
+    try (SqlFile sql = new SqlFile(directory.resolve(file))) {
+      for (String question : QUESTIONS) {
+        all.add(sql.query(question).toString());
+      }
+    }
+    return all;
+  }
+
+  private String statement() {
+    String table = random.nextBoolean() ? "tags" : "people";
+    String name = "'n" + random.nextInt(12) + "'";
+    int n = random.nextInt(40);
+    return switch (random.nextInt(15)) {
+      case 0, 1, 2, 3 -> "INSERT OR IGNORE INTO %s VALUES(%s, %d)".formatted(table, name, n);
+      case 4 -> "REPLACE INTO tags VALUES(%s, %d)".formatted(name, n);
+      case 5 -> "UPDATE OR IGNORE %s SET n = %d WHERE name = %s".formatted(table, n, name);
+      case 6 -> "DELETE FROM %s WHERE name = %s".formatted(table, name);
+      case 7 -> "UPDATE OR IGNORE %s SET rowid = %d WHERE name = %s".formatted(table, n - 5, name);
+      case 8 -> "UPDATE OR IGNORE %s SET name = %s WHERE rowid = %d".formatted(table, name, n / 4);
+      case 9, 10 -> "INSERT OR IGNORE INTO invoices(n) VALUES(%d)".formatted(n / 4);
+      case 11 -> "DELETE FROM invoices WHERE n >= %d".formatted(n / 4);
+      case 12 -> "UPDATE sqlite_sequence SET seq = %d WHERE name = 'invoices'".formatted(n * n);
+      case 13 -> "DELETE FROM sqlite_sequence WHERE name = 'invoices'";
+      default -> "UPDATE OR IGNORE invoices SET id = id + 50 WHERE n = %d".formatted(n / 4);
+    };
+  }
+
+  private List<String> transaction() {
+    if (random.nextInt(12) == 0) {
+      return List.of(
+          "CREATE TABLE new_tags" + TAGS,
+          "INSERT INTO new_tags(name, n) SELECT name, n FROM tags ORDER BY n, name",
+          "DROP TABLE tags",
+          "ALTER TABLE new_tags RENAME TO tags");
+    }
+    return random.ints(1 + random.nextInt(8)).mapToObj(any -> statement()).toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void randomStatements_throughHandoversRestartsAndSnapshots(long seed) throws SQLException {
+    random = new Random(seed);
+    start();
+    int primary = 1;
+    elect(primary);
+    run("plain.db", SCHEMA);
+    for (int step = 0; step < 40; step++) {
+      List<String> statements = transaction();
+      run("n" + primary + ".db", statements);
+      run("plain.db", statements);
+      int event = random.nextInt(6);
+      if (event == 0) {
+        node(primary).kill();
+        node(primary).start();
+      } else if (event == 1) {
+        work(primary);
+        var unused = node(3 - primary).install(node(primary));
+      }
+      work(1, 2);
+
+      assertThat(answers("n1.db"))
+          .as("after %s in step %d", statements, step)
+          .isEqualTo(answers("plain.db"))
+          .isEqualTo(answers("n2.db"));
+      if (event == 2) {
+        primary = 3 - primary;
+        elect(primary);
+      }
+    }
+    assertThat(node(1).conflicts()).isEmpty();
+  }
+
+  @Test
+  void rowsOfAllWriters_getTheRowidsOfTheFirstPrimary_once() throws SQLException {
+    start();
+    for (int id = 1; id <= 2; id++) {
+      run(
+          "n" + id + ".db",
+          List.of(
+              "WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c WHERE i < 600) INSERT INTO tags SELECT i || 'of%d', i FROM c"
+                  .formatted(id),
+              "INSERT INTO people VALUES('of%1$d', %1$d)".formatted(id)));
+    }
+    for (int i = 0; i < 4; i++) {
+      work(1, 2);
+    }
+    List<String> ofPrimary = answers("n2.db");
+    assertThat(answers("n1.db")).isNotEqualTo(ofPrimary);
+
+    elect(2);
+    for (int i = 0; i < 6; i++) {
+      work(1, 2);
+    }
+    long sent = node(2).applier().rows();
+    elect(1);
+
+    assertThat(answers("n1.db")).isEqualTo(answers("n2.db")).isEqualTo(ofPrimary);
+    assertThat(node(2).applier().rows()).isEqualTo(sent);
+  }
+}

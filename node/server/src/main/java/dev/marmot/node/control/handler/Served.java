@@ -1,0 +1,13 @@
+package dev.marmot.node.control.handler;
+
+import dev.marmot.proto.v1.NodeSummary;
+import java.util.Optional;
+
+/** The application that a node runs, and the proxy before it. Thread-safe. */
+public interface Served {
+  /** Adds their state, as far as the node has them. */
+  void describe(NodeSummary.Builder summary);
+
+  /** Why a node that replicates is not ready. */
+  Optional<String> obstacle();
+}
