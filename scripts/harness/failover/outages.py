@@ -125,6 +125,26 @@ class Outages(Campaign):
         return hung_application(places.primary) if fault == "application" else cut_links(places, fault)
 
 
+class BusyMachine(Campaign):
+    """Keeps all processors busy for the minutes of its plan. That must cause no failover."""
+
+    def _fail_over(self, fault: str) -> None:
+        def history() -> tuple[int, int]:
+            return (self.machines[0].status()["primary"]["term"],
+                    sum(machine.said().count("application started") for machine in self.machines))
+        before, begun = history(), time.monotonic()
+        self.load.busy = False
+        with contextlib.ExitStack() as stack:
+            for _ in range(int(fault)):
+                spinner = stack.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"]))
+                stack.callback(spinner.kill)
+            time.sleep(60 * self.plan.minutes)
+        failed = sum(not it.write for it in self.load.attempts if it.answered > begun)
+        print(f"{fault} busy processes for {self.plan.minutes:g} minutes, load average {os.getloadavg()[2]:.1f}")
+        if history() != before or failed:
+            self.result.problems.append(f"term and starts went from {before} to {history()}; {failed} requests failed")
+
+
 def options() -> argparse.ArgumentParser:
     """Those of scripts/check outages."""
     parser: argparse.ArgumentParser = command.parser("check outages", f"""\
@@ -138,6 +158,10 @@ the standby; T is the third member.
 Needs root, iproute2, nftables and a C compiler. Exit code 0: no problem was found.""")
     parser.add_argument("faults", nargs="*", metavar="FAULT", help=f"all {len(OTHERS + CUTS)} by default")
     parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
+    parser.add_argument("--busy", type=float, metavar="MINUTES",
+                        help="instead of faults, keep all processors busy; the primary must stay")
+    parser.add_argument("--spinners", type=int, default=2 * (os.cpu_count() or 1), metavar="N",
+                        help="processes that do so (%(default)s)")
     return parser
 
 
@@ -153,9 +177,12 @@ def main() -> None:
     with command.folder(chosen.dir, "check") as home:
         workload.driver.install(Path(home))
         network.isolate()
-        print(f"{'fault':<20}outage s", flush=True)
-        plan = Plan(faults, float("inf"), chosen.witness, False, Path(home))
-        result = Outages(workload, plan, Path(home), random.Random()).run()
+        if chosen.busy:
+            plan = Plan([str(chosen.spinners)], chosen.busy, chosen.witness, False, Path(home))
+        else:
+            print(f"{'fault':<20}outage s", flush=True)
+            plan = Plan(faults, float("inf"), chosen.witness, False, Path(home))
+        result = (BusyMachine if chosen.busy else Outages)(workload, plan, Path(home), random.Random()).run()
         print(f"{result.acknowledged} writes acknowledged, {result.failed} failed")
         print_problems(result.problems, home)
         if result.problems:

@@ -27,10 +27,14 @@ import java.util.regex.Pattern;
 public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
 
+  private static final int MOST_INDEPENDENT = 10_000;
+
+  /** Definitions that do not depend on SQLite's version, which is so in any file. */
+  private static final Set<List<Catalog.Entry>> INDEPENDENT = ConcurrentHashMap.newKeySet();
+
   private final TablePatterns excluded;
   private final BooleanSupplier keepBoth;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
-  private final Map<String, List<Catalog.Entry>> independent = new ConcurrentHashMap<>();
 
   public SchemaReader() {
     this(TablePatterns.NONE);
@@ -102,7 +106,6 @@ public final class SchemaReader {
             catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(catalog.userTables());
-    independent.keySet().retainAll(known.keySet());
     return new DatabaseSchema(
         Long.parseLong(pragma(connection, "schema_version")),
         pragma(connection, "encoding"),
@@ -152,15 +155,18 @@ public final class SchemaReader {
     }
   }
 
-  private void checkVersions(Connection connection, String name, Catalog catalog)
+  private static void checkVersions(Connection connection, String name, Catalog catalog)
       throws SQLException, Refusal {
     List<Catalog.Entry> definition = catalog.definition(name);
-    if (!definition.equals(independent.get(name))) {
+    if (!INDEPENDENT.contains(definition)) {
       List<VersionDependence.Dependent> found = VersionDependence.declared(connection, name);
       if (!found.isEmpty()) {
         throw new Refusal(found.get(0).refusal());
       }
-      independent.put(name, definition);
+      if (INDEPENDENT.size() >= MOST_INDEPENDENT) {
+        INDEPENDENT.clear();
+      }
+      INDEPENDENT.add(definition);
     }
   }
 

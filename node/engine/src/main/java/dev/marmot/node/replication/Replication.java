@@ -16,6 +16,7 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.Outlook;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;
@@ -50,6 +51,7 @@ final class Replication implements AutoCloseable {
   private final Applier applier;
   private final OwnWrites ownWrites;
   private final DecidedAhead decidedAhead;
+  private final DecidedAhead confirmable;
   private final Origin origin;
   private final LogMaintenance maintenance;
   private final Loop applierLoop;
@@ -100,6 +102,7 @@ final class Replication implements AutoCloseable {
     this.decidedAhead =
         new DecidedAhead(
             new WatchedLogs(logs, check), applier::state, this::standsStill, ProtocolRules.ALL);
+    this.confirmable = new DecidedAhead(logs, applier::state, () -> true, ProtocolRules.ALL);
     this.origin =
         new Origin(
             parts.self(),
@@ -351,6 +354,11 @@ final class Replication implements AutoCloseable {
 
   Origin origin() {
     return origin;
+  }
+
+  /** What the order log has decided, also where it is not applied yet. */
+  synchronized ReplicaState ordered() {
+    return confirmable.get();
   }
 
   /** Schema changes that wait, oldest first. */

@@ -317,6 +317,15 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
             new Flushes(parts.self(), replication.origin(), parts.waiters()).flush(receipt));
   }
 
+  /** The same, but the file need not have applied the position yet. */
+  public CompletionStage<Long> order(BooleanSupplier receipt) {
+    return ask(
+        "flush",
+        replication ->
+            new Flushes(parts.self(), replication.origin(), parts.waiters())
+                .order(receipt, replication::ordered));
+  }
+
   /** See {@link Fencing#receipt}. */
   public BooleanSupplier receipt() {
     return fencing().map(Fencing::receipt).orElse(() -> false);

@@ -43,7 +43,7 @@ final class Confirmations {
 
   private CompletableFuture<Long> flush(BooleanSupplier receipt) {
     return replicator
-        .flush(receipt)
+        .order(receipt)
         .toCompletableFuture()
         .thenCompose(
             position ->

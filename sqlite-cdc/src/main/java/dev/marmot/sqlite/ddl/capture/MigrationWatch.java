@@ -59,6 +59,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private final PinKeeper keeper;
   private final StoreOptions options;
   private final SchemaPace pace;
+  private final Layout.Readers readers;
   private final ApplicationTransactions application;
   private final RandomGenerator random = new SecureRandom();
 
@@ -88,6 +89,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     this.hooks = hooks;
     this.memory = memory;
     this.options = options;
+    this.readers = new Layout.Readers(options.excluded());
     this.pace = options.schema().orElseThrow();
     this.application = ApplicationTransactions.of(connection);
     Statements.trustRows(connection);
@@ -283,9 +285,12 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
           seen == null ? Quiet.begin(now, extent, shape, time) : seen.saw(now, extent, shape, time);
       quiet = seen;
     }
+    boolean awaited = application.holdsUpClients();
+    // Half a rebuild costs a single writer only bytes. Among several it would drop others' rows.
     boolean over =
         !options.keeps(SchemaRule.QUIET_TIME)
-            || seen.over(time, pace.gap(), application.holdsUpClients());
+            || seen.over(time, pace.gap(), awaited)
+            || (awaited && seen.isOverdue(time) && memory.state().writers().hasOneWriter());
     if (!over) {
       turn = null;
     }
@@ -380,7 +385,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private Recognised recognise(DifferingKeys differing) throws SQLException {
     Statements.execute(connection, "BEGIN");
     try (Recognition recognition =
-        new Recognition(known, pin.before(), connection, options, differing)) {
+        new Recognition(known, pin.before(), connection, options, differing, readers)) {
       Recognised found = recognition.run();
       Statements.execute(connection, "COMMIT");
       return found;

@@ -34,8 +34,11 @@ record Quiet(
    */
   static final Duration MOST_FOR_SERIES = Duration.ofSeconds(100);
 
-  /** The longest wait while clients wait, too, unless a rebuild is unfinished. */
+  /** The longest wait while clients wait, too. */
   static final Duration MOST_IF_AWAITED = Duration.ofSeconds(2);
+
+  /** Then the schema must stand still for only a part of the gap, or the next change would come. */
+  private static final int AWAITED_SHARE = 5;
 
   /** A series must stand still for a quarter of its length, up to this many times the gap. */
   private static final int MOST_GAPS = 10;
@@ -88,6 +91,7 @@ record Quiet(
         };
     Duration most = extent == Extent.VIEWS_ONLY ? MOST_FOR_VIEWS : MOST;
     if (awaited && extent == Extent.TABLES) {
+      wait = gap.dividedBy(AWAITED_SHARE);
       most = MOST_IF_AWAITED;
     } else if (!awaited && extent != Extent.VIEWS_ONLY && isSeries()) {
       Duration quarter = Duration.between(begun, still).dividedBy(4);
@@ -96,6 +100,11 @@ record Quiet(
       most = MOST_FOR_SERIES;
     }
     return !now.isBefore(still.plus(wait)) || !now.isBefore(begun.plus(most));
+  }
+
+  /** Whether clients that wait have waited long enough, whatever has changed. */
+  boolean isOverdue(Instant now) {
+    return !now.isBefore(begun.plus(MOST_IF_AWAITED));
   }
 
   /** Migrations lead to ever new schemas; scratch tables come and go. */

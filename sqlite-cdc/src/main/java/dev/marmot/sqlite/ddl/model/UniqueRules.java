@@ -22,10 +22,15 @@ public final class UniqueRules {
         .filter(
             table -> {
               MigratedTable other = Objects.requireNonNull(than.tables().get(table.id()));
-              return !of(table, schema).containsAll(of(other, than));
+              return !(table.equals(other) && objects(table, schema).equals(objects(other, than)))
+                  && !of(table, schema).containsAll(of(other, than));
             })
         .map(MigratedTable::id)
         .collect(Collectors.toSet());
+  }
+
+  private static List<SchemaObject> objects(MigratedTable table, FileSchema schema) {
+    return schema.objects().stream().filter(object -> object.table() == table.id()).toList();
   }
 
   /** The table's text without the UNIQUE constraints that it did not have under another schema. */
@@ -49,8 +54,11 @@ public final class UniqueRules {
       }
     }
     for (SchemaObject object : schema.objects()) {
+      if (object.kind() != Kind.INDEX || object.table() != table.id()) {
+        continue;
+      }
       List<Token> tokens = SqlTokens.of(object.sql());
-      if (object.kind() == Kind.INDEX && object.table() == table.id() && isUnique(tokens.get(1))) {
+      if (isUnique(tokens.get(1))) {
         int list = 0;
         while (!tokens.get(list).symbol('(')) {
           list++;

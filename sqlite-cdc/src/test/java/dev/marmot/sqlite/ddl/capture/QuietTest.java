@@ -115,5 +115,6 @@ class QuietTest {
     assertThat(series.over(now, gap, false)).isFalse();
     assertThat(series.over(now, gap, true)).isTrue();
     assertThat(rebuild.over(now.plus(gap), gap, true)).isFalse();
+    assertThat(rebuild.isOverdue(now)).isTrue();
   }
 }

@@ -25,13 +25,16 @@ import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -62,6 +65,7 @@ public final class Origin {
   private final Outlines outlines;
   private final Deque<Fence> fences = new ArrayDeque<>();
   private final Flight flight;
+  private final BlockingQueue<CompletableFuture<Long>> asking = new LinkedBlockingQueue<>();
 
   /** Ids of the schema changes that were sent in this epoch. */
   private final Set<Long> sentSchema = new HashSet<>();
@@ -75,6 +79,7 @@ public final class Origin {
   private boolean splitting;
   private boolean withholds;
   private boolean continuing;
+  private boolean sentSchemaChange;
   private long gatherUntil = Long.MIN_VALUE;
   private long formatDeadline = Long.MAX_VALUE;
   private final AtomicLong splits = new AtomicLong();
@@ -176,6 +181,9 @@ public final class Origin {
     if (ready || !rules.keep(Rule.CAPTURE_WHEN_READY)) {
       while (capture(state, now)) {
         chunkSender.send(flight.all(), now);
+        if (sentSchemaChange) {
+          recordSender.send(flight.all(), now); // the next capture may wait for a further one
+        }
       }
     }
     chunkSender.send(flight.all(), now);
@@ -291,6 +299,7 @@ public final class Origin {
             ? cutter.part(nextId(), changes, part)
             : cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part);
     flight.add(next);
+    sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = taken.maxSeq();
@@ -365,16 +374,25 @@ public final class Origin {
   /** The newest committed change log row, read on the origin's thread. Thread-safe. */
   public CompletionStage<Long> newestSeq() {
     CompletableFuture<Long> newest = new CompletableFuture<>();
-    proposals.later(
-        now -> {
-          try {
-            store.captureSchemaChange(); // a barrier must count what a migration has committed
-            newest.complete(store.newestSeq());
-          } catch (RuntimeException e) {
-            newest.completeExceptionally(e);
-          }
-        });
+    asking.add(newest);
+    proposals.later(now -> tellNewestSeq());
     return newest;
+  }
+
+  /** One look serves all who have asked before it. */
+  private void tellNewestSeq() {
+    if (asking.isEmpty()) {
+      return;
+    }
+    List<CompletableFuture<Long>> asked = new ArrayList<>();
+    asking.drainTo(asked);
+    try {
+      store.captureSchemaChange(); // a barrier must count what a migration has committed
+      long newest = store.newestSeq();
+      asked.forEach(one -> one.complete(newest));
+    } catch (RuntimeException e) {
+      asked.forEach(one -> one.completeExceptionally(e));
+    }
   }
 
   /** Asks for a fence; it is proposed as a change set of this node. Thread-safe. */
