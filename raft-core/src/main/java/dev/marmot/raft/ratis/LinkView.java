@@ -32,17 +32,29 @@ record LinkView(NodeId self, Map<NodeId, AliveReply> replies, boolean stalled) {
     return stalled ? 0 : linked().size();
   }
 
-  /** The linked voter that could serve the most others, if these are more; a server if one can. */
+  /**
+   * The voter that could serve the most others, if these are more; a server if one can. It need not
+   * be able to call this node.
+   */
   Optional<NodeId> better() {
-    List<NodeId> linked = linked();
     return replies.entrySet().stream()
-        .filter(it -> linked.contains(it.getKey()) && it.getValue().getLinks() > links())
+        .filter(it -> it.getValue().getLinks() > links())
         .filter(it -> it.getValue().getMayLead() || it.getValue().getWitness())
         .min(
             Comparator.comparingInt((Map.Entry<NodeId, AliveReply> it) -> -it.getValue().getLinks())
                 .thenComparing(it -> it.getValue().getWitness())
                 .thenComparing(Map.Entry::getKey))
         .map(Map.Entry::getKey);
+  }
+
+  /** Whether other voters are linked, and none is to this one. */
+  boolean isLeftOut() {
+    return linked().isEmpty() && replies.values().stream().anyMatch(it -> it.getLinks() > 0);
+  }
+
+  /** Whether this node can send its proposals there. */
+  boolean canCall(NodeId node) {
+    return node.equals(self) || replies.containsKey(node);
   }
 
   /** Whether another server has a working disk and knows the leaders of all logs. */

@@ -36,6 +36,7 @@ final class LinkWatch {
   // Rounds in a row.
   private volatile int outdone;
   private volatile int leaderless;
+  private volatile int leftOut;
 
   LinkWatch(
       Members members,
@@ -85,6 +86,7 @@ final class LinkWatch {
     Optional<NodeId> better = now.better();
     outdone = better.isPresent() ? outdone + 1 : 0;
     leaderless = !knowsLeaders() && now.anotherServerWorks() ? leaderless + 1 : 0;
+    leftOut = now.isLeftOut() ? leftOut + 1 : 0;
     if (isOutdone()) {
       copies.logs().stream().filter(logs::leads).forEach(log -> leave(log, better.orElseThrow()));
     }
@@ -107,7 +109,8 @@ final class LinkWatch {
   }
 
   private boolean knowsLeaders() {
-    return copies.logs().stream().allMatch(log -> logs.leader(log).isPresent());
+    return copies.logs().stream()
+        .allMatch(log -> logs.leader(log).filter(view::canCall).isPresent());
   }
 
   private boolean isOutdone() {
@@ -129,6 +132,9 @@ final class LinkWatch {
   Optional<String> handicap() {
     if (disk.isStalled() && view.anotherServerWorks()) {
       return Optional.of("its disk does not answer");
+    }
+    if (leftOut >= ROUNDS) {
+      return Optional.of("its links to the other voters are broken");
     }
     // A leader that it cannot reach may be about to hand over.
     return leaderless >= (outdone > 0 ? 2 * ROUNDS : ROUNDS)

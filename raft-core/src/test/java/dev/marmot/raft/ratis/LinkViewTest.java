@@ -82,9 +82,13 @@ class LinkViewTest {
       int most = IntStream.rangeClosed(1, 3).map(network::links).max().orElseThrow();
       for (int node : NODES) {
         int leader = network.better(node).orElse(node);
+        boolean callsALinkedNode =
+            network.reached(node).stream().anyMatch(it -> network.links(it) > 0);
 
         assertThat(network.better(leader)).as("cuts %d", cuts).isEmpty();
-        assertThat(network.links(leader)).as("cuts %d", cuts).isIn(most, 0);
+        assertThat(network.links(leader))
+            .as("cuts %d", cuts)
+            .isEqualTo(callsALinkedNode ? most : network.links(node));
       }
     }
   }
