@@ -9,11 +9,14 @@ import java.sql.SQLException;
  * functions of a connection.
  */
 public final class SentRowids {
+  /** Its key in {@code __marmot_meta}. */
+  public static final String KEY = "rowids";
+
   private SentRowids() {}
 
   public static boolean areAll(Connection connection) throws SQLException {
     return Statements.number(
-            connection, "SELECT count(*) FROM main.__marmot_meta WHERE key='rowids'")
+            connection, "SELECT count(*) FROM main.__marmot_meta WHERE key='" + KEY + "'")
         > 0;
   }
 
@@ -22,7 +25,7 @@ public final class SentRowids {
     Statements.execute(
         connection,
         all
-            ? "INSERT OR IGNORE INTO main.__marmot_meta VALUES('rowids','1')"
-            : "DELETE FROM main.__marmot_meta WHERE key='rowids'");
+            ? "INSERT OR IGNORE INTO main.__marmot_meta VALUES('" + KEY + "','1')"
+            : "DELETE FROM main.__marmot_meta WHERE key='" + KEY + "'");
   }
 }

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.keys.KeyPolicy;
+import dev.marmot.sqlite.keys.SentRowids;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.VersionPolicy;
@@ -38,6 +39,17 @@ public final class Adoption {
   public static final String ROLLBACK = "rollback";
 
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+
+  /** Deletes what a node has kept in its file and concerns no other. */
+  static final String FORGET_NODE =
+      "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s','%s')"
+          .formatted(
+              VersionPolicy.POLICY,
+              KeyPolicy.KEY,
+              StoredTerm.KEY,
+              MergePolicy.KEY,
+              ClusterSettings.KEY,
+              SentRowids.KEY);
 
   private Adoption() {}
 
@@ -107,14 +119,7 @@ public final class Adoption {
     for (String table : List.of("change_log", "held_back", "skipped", "parked", "hidden")) {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
-    statement.execute(
-        "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s')"
-            .formatted(
-                VersionPolicy.POLICY,
-                KeyPolicy.KEY,
-                StoredTerm.KEY,
-                MergePolicy.KEY,
-                ClusterSettings.KEY));
+    statement.execute(FORGET_NODE);
   }
 
   /**

@@ -3,13 +3,8 @@ package dev.marmot.sqlite.snapshot;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
-import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
-import dev.marmot.sqlite.keys.KeyPolicy;
-import dev.marmot.sqlite.patch.MergePolicy;
-import dev.marmot.sqlite.schema.VersionPolicy;
-import dev.marmot.sqlite.settings.ClusterSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,18 +88,10 @@ final class StagedCopy implements StagedReplica {
     return store.state().position();
   }
 
-  /** Of what the node kept in its file, only cluster, policy and term concern other nodes. */
   private void mark() throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("BEGIN");
-      statement.execute(
-          "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s')"
-              .formatted(
-                  VersionPolicy.POLICY,
-                  KeyPolicy.KEY,
-                  StoredTerm.KEY,
-                  MergePolicy.KEY,
-                  ClusterSettings.KEY));
+      statement.execute(Adoption.FORGET_NODE);
       statement.execute(
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));

@@ -191,6 +191,12 @@ final class RowidsAndSequencesTest {
     for (int i = 0; i < 6; i++) {
       work(1, 2);
     }
+    run(
+        "n2.db",
+        List.of("INSERT INTO tags VALUES('late', 0)", "DELETE FROM tags WHERE name = 'late'"));
+    work(2);
+    assertThat(node(1).install(node(2))).isTrue();
+    work(1, 2);
     long sent = node(2).applier().rows();
     elect(1);
 
