@@ -68,6 +68,8 @@ public enum MergeRule {
   RESEND_KEEPS_UPDATE,
   /** A schema statement would make the pending updates of all other tables travel whole. */
   UNALTERED_TABLES_MERGE,
+  /** The same if Marmot has missed the statement, and those updates would lose their increments. */
+  WRITTEN_ROWS_ARE_NOT_RESENT,
   /** One renumbered row would make all pending updates of its node travel whole. */
   RENUMBERING_SPARES_OTHERS,
   /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */

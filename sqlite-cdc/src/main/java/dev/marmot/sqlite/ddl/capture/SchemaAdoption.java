@@ -107,19 +107,21 @@ final class SchemaAdoption {
       throws SQLException {
     boolean uncertain = table.rows() == Rows.UNCERTAIN;
     boolean unproven = table.rows() == Rows.UNPROVEN;
+    boolean unknown = uncertain || unproven;
+    boolean merging = keepsBeforeImages(table, known);
+    // The application's writes travel as what they are. The comparison finds what they then miss.
+    boolean spared = unknown && merging && options.keeps(MergeRule.WRITTEN_ROWS_ARE_NOT_RESENT);
+    LoggedKeys written = new LoggedKeys(table.table(), file.formerSeq());
     if ((table.rows() == Rows.NEW && options.keeps(SchemaRule.NEW_ROWS_ARE_SENT))
         || (uncertain && options.keeps(SchemaRule.UNCERTAIN_ROWS_ARE_SENT))
         || isConvertedTwice(table.id(), known)) {
-      Statements.execute(connection, HookSql.logAllKeys(table.table()));
+      Statements.execute(
+          connection,
+          HookSql.logAllKeys(table.table()) + (spared ? " WHERE " + written.without() : ""));
     }
-    boolean unknown = uncertain || unproven;
-    if (unknown || captured > file.formerSeq()) {
+    if (!spared && (unknown || captured > file.formerSeq())) {
       // They may be on their way with values that the former state does not show.
-      new LoggedKeys(table.table(), file.formerSeq())
-          .resend(
-              connection,
-              unknown ? file.newestSeq() : captured,
-              !unknown && keepsBeforeImages(table, known));
+      written.resend(connection, unknown ? file.newestSeq() : captured, !unknown && merging);
     }
     if (unknown && options.keeps(SchemaRule.UNCERTAIN_TABLES_ARE_COMPARED)) {
       UncertainTable.note(connection, table.id(), ids.getAsLong());
