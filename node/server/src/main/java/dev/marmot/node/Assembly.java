@@ -149,7 +149,6 @@ final class Assembly {
             peers,
             availability.start(store, raft, format, meters),
             availability);
-    availability.tryRelease(node, directory);
     Opened opened =
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
@@ -242,6 +241,7 @@ final class Assembly {
   private void replicateOnceAgreed(NodeParts node, Opened opened, List<Runnable> later)
       throws IOException {
     RaftNode raft = node.raft();
+    opened.availability().tryRelease(node, opened.directory());
     FirstStart first = parts.add(opened.first());
     first.start(
         raft,

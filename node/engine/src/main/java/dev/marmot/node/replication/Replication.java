@@ -99,10 +99,8 @@ final class Replication implements AutoCloseable {
     this.ownWrites = new OwnWrites(parts.self(), logs, parts.store(), applier, this::isRequested);
     this.applierLoop = new Loop("n" + parts.self() + "-applier", this::apply);
     this.originLoop = new Loop("n" + parts.self() + "-origin", this::send);
-    this.decidedAhead =
-        new DecidedAhead(
-            new WatchedLogs(logs, check), applier::state, this::standsStill, ProtocolRules.ALL);
-    this.confirmable = new DecidedAhead(logs, applier::state, () -> true, ProtocolRules.ALL);
+    this.decidedAhead = ahead(new WatchedLogs(logs, check), this::standsStill);
+    this.confirmable = ahead(logs, () -> true);
     this.origin =
         new Origin(
             parts.self(),
@@ -126,6 +124,10 @@ final class Replication implements AutoCloseable {
                 () -> leadsOrderLog.getAsBoolean() && seesProgress(),
                 ProtocolRules.ALL));
     origin.open();
+  }
+
+  private DecidedAhead ahead(OrderedLogs read, BooleanSupplier standsStill) {
+    return new DecidedAhead(read, applier::state, standsStill, ProtocolRules.ALL);
   }
 
   /** Where nothing is applied, no origin seems to make progress. */

@@ -103,7 +103,10 @@ final class Elections {
       messages.remove(random.nextInt(messages.size())).run();
     }
     List<Integer> holders =
-        members.keySet().stream().filter(id -> members.get(id).lease.left() > 0).toList();
+        members.values().stream()
+            .filter(it -> it.lease.left() > 0)
+            .map(it -> it.server.id)
+            .toList();
     if (holders.size() > 1) {
       throw new AssertionError("nodes " + holders + " hold the lease at once");
     }
