@@ -186,6 +186,24 @@
                     <exclude>com/google/common/collect/TreeMultiset*</exclude>
                     <exclude>com/google/common/collect/LinkedListMultimap*</exclude>
                     <exclude>com/google/common/collect/MinMaxPriorityQueue*</exclude>
+                    <exclude>com/google/common/base/Functions*</exclude>
+                    <exclude>com/google/common/collect/AbstractBiMap*</exclude>
+                    <exclude>com/google/common/collect/CompactHashMap*</exclude>
+                    <exclude>com/google/common/collect/ConcurrentHashMultiset*</exclude>
+                    <exclude>com/google/common/collect/DenseImmutableTable*</exclude>
+                    <exclude>com/google/common/collect/ImmutableSortedMultiset*</exclude>
+                    <exclude>com/google/common/collect/LinkedHashMultimap*</exclude>
+                    <exclude>com/google/common/collect/StandardTable*</exclude>
+                    <exclude>com/google/common/collect/Tables*</exclude>
+                    <exclude>com/google/common/collect/TreeTraverser*</exclude>
+                    <exclude>com/google/common/hash/BloomFilter*</exclude>
+                    <exclude>com/google/common/io/MoreFiles*</exclude>
+                    <exclude>com/google/common/math/Quantiles*</exclude>
+                    <exclude>com/google/common/net/MediaType*</exclude>
+                    <exclude>com/google/common/primitives/Immutable*Array*</exclude>
+                    <exclude>com/google/common/primitives/UnsignedBytes*</exclude>
+                    <exclude>com/google/common/util/concurrent/AbstractService*</exclude>
+                    <exclude>com/google/common/util/concurrent/Striped*</exclude>
                   </excludes>
                 </filter>
                 <filter>
