@@ -90,7 +90,7 @@ CHECKS = (
     Check("outages", "service returns after cut links, hung disks, locked files and hung applications",
           harness("failover.outages"), [*CLUSTER, *TOOLCHAINS, IP, program("nft", "nftables")],
           [Run(EXTENDED, 120, "PS,SP disk lock"), Run(CAMPAIGNS, 1800), Run(CAMPAIGNS, 1800, "--witness"),
-           Run(CAMPAIGNS, 1860, "--busy 30")]),
+           Run(CAMPAIGNS, 1860, "--busy 30"), Run(CAMPAIGNS, 420, "--all-writers")]),
     Check("first-start", "Synapse and Prefect migrate an empty database behind the proxy",
           harness("failover.first_start"), [*CLUSTER, VENV, IP],
           [Run(CAMPAIGNS, 600)]),

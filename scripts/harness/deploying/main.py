@@ -15,7 +15,8 @@ import os, sqlite3, wsgiref.simple_server as web
 def app(request, respond):
     with sqlite3.connect(os.environ["MARMOT_DB_PATH"], timeout=30) as db:
         db.execute("CREATE TABLE IF NOT EXISTS orders(id INTEGER PRIMARY KEY)")
-        db.execute("INSERT INTO orders DEFAULT VALUES")
+        if request["REQUEST_METHOD"] == "POST":
+            db.execute("INSERT INTO orders DEFAULT VALUES")
     respond("201 Created", [])
     return []
 

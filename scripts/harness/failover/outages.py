@@ -13,8 +13,10 @@ from pathlib import Path
 from typing import Iterator
 
 from .. import command, network
+from ..cluster import Cluster, introduce
 from ..migrating.single_writer import print_problems
 from ..network import RAFT, CabledNode
+from ..node import wait
 from .campaign import Campaign, Plan
 from .server import Machine
 from .workloads import WORKLOADS
@@ -41,9 +43,9 @@ class Places:
         return {"P": self.primary, "S": self.standby, "T": self.third}[place]
 
 
-def has_majority(cut: str) -> bool:
-    """Whether two members can call each other. One of any two is a server."""
-    return any(link not in cut.split(",") and link[::-1] not in cut.split(",") for link in LINKS)
+def whole_links(cut: str) -> list[str]:
+    """The pairs of members that can call each other. Each is a majority, and has a server."""
+    return [link for link in LINKS if link not in cut.split(",") and link[::-1] not in cut.split(",")]
 
 
 def _nft(node: CabledNode, script: str) -> None:
@@ -100,7 +102,7 @@ class Outages(Campaign):
         primary = self._primary(self.machines)
         standby = next(machine for machine in self.machines if machine is not primary)
         places = Places(primary, standby, next(node for node in self.nodes if node not in (primary, standby)))
-        expected = fault in OTHERS or has_majority(fault)
+        expected = fault in OTHERS or bool(whole_links(fault))
         limit = HANG_LIMIT if fault == "application" else LIMIT
         self.load.note(f"{fault}, with the primary {primary.name}")
         begun = time.monotonic()
@@ -145,6 +147,45 @@ class BusyMachine(Campaign):
             self.result.problems.append(f"term and starts went from {before} to {history()}; {failed} requests failed")
 
 
+def _replicates(node: Machine, seconds: float) -> bool:
+    try:
+        node.ask("/api/v1/position", seconds)
+        return True
+    except OSError:
+        return False
+
+
+def all_writers(cuts: list[str], home: Path) -> list[str]:
+    """The commits of each node that has a link must reach a majority. Returns the problems."""
+    nodes = [Machine(number, str(home / f"n{number}")) for number in (1, 2, 3)]
+    introduce(nodes)
+    places, secret, problems = Places(*nodes), os.urandom(24).hex(), []
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            node.create("CREATE TABLE t(id INTEGER PRIMARY KEY)")
+            node.variables["MARMOT_CLUSTER_SECRET"] = secret
+            stack.enter_context(node)
+        Cluster(nodes).start()
+        for cut in cuts:
+            with cut_links(places, cut):
+                begun = time.monotonic()
+                for node in nodes:
+                    with contextlib.closing(node.connect()) as db:
+                        db.execute("INSERT INTO t DEFAULT VALUES")
+                linked = [node for place, node in zip("PST", nodes) if any(place in it for it in whole_links(cut))]
+                served = all(_replicates(node, 2 * LIMIT) for node in linked)
+                outage = time.monotonic() - begun
+            print(f"{cut:<20}{outage:>8.1f}", flush=True)
+            if not served or outage > LIMIT - START:
+                problems.append(f"{cut}: a commit was not replicated for {outage:.1f} s")
+            wait(lambda: all(node.barrier(5) for node in nodes), "every node to catch up")
+        for node in nodes:
+            with contextlib.closing(node.connect()) as db:
+                if (rows := db.execute("SELECT count(*) FROM t").fetchone()[0]) != len(nodes) * len(cuts):
+                    problems.append(f"{node.name} has {rows} of {len(nodes) * len(cuts)} rows")
+    return problems
+
+
 def options() -> argparse.ArgumentParser:
     """Those of scripts/check outages."""
     parser: argparse.ArgumentParser = command.parser("check outages", f"""\
@@ -158,6 +199,8 @@ the standby; T is the third member.
 Needs root, iproute2, nftables and a C compiler. Exit code 0: no problem was found.""")
     parser.add_argument("faults", nargs="*", metavar="FAULT", help=f"all {len(OTHERS + CUTS)} by default")
     parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
+    parser.add_argument("--all-writers", action="store_true",
+                        help="no primary and no application: the time until commits reach a majority, for cut links")
     parser.add_argument("--busy", type=float, metavar="MINUTES",
                         help="instead of faults, keep all processors busy; the primary must stay")
     parser.add_argument("--spinners", type=int, default=2 * (os.cpu_count() or 1), metavar="N",
@@ -177,6 +220,12 @@ def main() -> None:
     with command.folder(chosen.dir, "check") as home:
         workload.driver.install(Path(home))
         network.isolate()
+        if chosen.all_writers:
+            problems = all_writers([it for it in faults if it not in OTHERS and whole_links(it)], Path(home))
+            print_problems(problems, home)
+            if problems:
+                sys.exit(f"failed; files and logs: {home}")
+            return
         if chosen.busy:
             plan = Plan([str(chosen.spinners)], chosen.busy, chosen.witness, False, Path(home))
         else:
