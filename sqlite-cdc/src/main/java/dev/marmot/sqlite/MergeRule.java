@@ -68,6 +68,12 @@ public enum MergeRule {
   RESEND_KEEPS_UPDATE,
   /** A schema statement would make the pending updates of all other tables travel whole. */
   UNALTERED_TABLES_MERGE,
+  /** The same for the updates of the altered table. */
+  ALTERED_TABLES_MERGE,
+  /** After a statement that Marmot has missed, it would resend all small tables. */
+  UNALTERED_ROWS_ARE_NOT_RESENT,
+  /** Updates would travel whole after a start, until that statement is captured. */
+  PIN_AT_START,
   /** The same if Marmot has missed the statement, and those updates would lose their increments. */
   WRITTEN_ROWS_ARE_NOT_RESENT,
   /** One renumbered row would make all pending updates of its node travel whole. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.kept;
 
+import java.util.stream.Stream;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -141,10 +142,9 @@ public final class KeptImages {
    *
    * @param origin 0 for a hidden one, whose row others have in their tables
    * @param waiting the author of the change had seen it
-   * @param underNewRow the local row is based on no row. That still holds after the change, whereas
-   *     values that it is based on may have been converted.
+   * @param seen of a hidden one, the values on which the local row is based, if they are known
    */
-  private record Stored(RowImage image, int origin, boolean waiting, boolean underNewRow) {}
+  private record Stored(RowImage image, int origin, boolean waiting, Optional<RowImage> seen) {}
 
   private Stored read(String kept, RowKey key) throws SQLException {
     String origin = kept.equals("hidden") ? "0" : "origin";
@@ -166,7 +166,7 @@ public final class KeptImages {
                         images.get(0),
                         (int) row.number(1),
                         row.text(2).equals(Held.WAITING),
-                        images.size() > 1 && images.get(1).tombstone()));
+                        images.stream().skip(1).findFirst()));
               });
     }
     return found.get(0);
@@ -182,7 +182,7 @@ public final class KeptImages {
     }
     RowImage now = fit.apply(image);
     if (!now.equals(image)) {
-      List<RowImage> images = stored.underNewRow() ? List.of(now, now.keyOnly()) : List.of(now);
+      List<RowImage> images = Stream.concat(Stream.of(now), stored.seen().map(fit::apply).stream()).toList();
       try (Query query =
           new Query(
               connection, "UPDATE main.__marmot_" + kept + " SET image=?3 WHERE tbl=?1 AND k=?2")) {

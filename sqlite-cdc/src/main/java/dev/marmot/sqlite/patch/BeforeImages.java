@@ -153,6 +153,11 @@ public final class BeforeImages {
     }
   }
 
+  /** The same without a former one, and under a schema whose tables may not be identified yet. */
+  public void pinBegins(SnapshotReader first, long cookie) throws SQLException {
+    pinned.holdUnidentified(first, cookie, first.newestSeq());
+  }
+
   /** Call before the read snapshot ends without a successor. */
   public void pinEnds() {
     change(pinned::release);

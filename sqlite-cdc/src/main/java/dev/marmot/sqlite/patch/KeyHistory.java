@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 148;
+  private static final int KEY_BYTES = 152;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -39,7 +39,12 @@ final class KeyHistory {
   @Nullable KeyHistory earlier;
   @Nullable KeyHistory later;
 
+  /** As the last caller sees it, whose schema change may yet be rolled back. */
   private TrackedTable table;
+
+  /** As the images have it. */
+  private TrackedTable packedAs;
+
   private long keyHash;
   private byte @Nullable [] before;
   private long bytes = KEY_BYTES;
@@ -68,7 +73,8 @@ final class KeyHistory {
 
   KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
     this.table = table;
-    this.keyHash = keyHash;
+this.packedAs = table;
+this.keyHash = keyHash;
     this.before = pack(before);
     bytes += bytes(this.before);
   }
@@ -93,13 +99,18 @@ final class KeyHistory {
     return image == null ? null : PackedRows.pack(image);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private @Nullable RowImage unpack(byte @Nullable [] image) {
     if (image == null) {
       return null;
     }
-    RowImage row = PackedRows.unpack(image, table.shape(), keyHash);
+    return table == packedAs ? asPacked(image) : table.fitted(asPacked(image));
+  }
+
+  private RowImage asPacked(byte[] image) {
+    RowImage row = PackedRows.unpack(image, packedAs.shape(), keyHash);
     return PackedRows.hasOnlyChanges(image)
-        ? PackedRows.complete(row, Objects.requireNonNull(unpack(before)))
+        ? PackedRows.complete(row, asPacked(Objects.requireNonNull(before)))
         : row;
   }
 
@@ -193,10 +204,9 @@ final class KeyHistory {
         table.groups(policy, options));
   }
 
-  /** The table was altered: only what the change log says still holds. */
-  void declaredAs(TrackedTable altered) {
-    table = altered;
-    forgetImages();
+  /** Images are returned in these columns from now on. */
+  void declaredAs(TrackedTable declared) {
+    table = declared;
   }
 
   /**
@@ -213,20 +223,25 @@ final class KeyHistory {
     if (ordered) {
       return false;
     }
-    replace(it -> new Sent(it.maxSeq(), it.upTo(), changed(it.image(), row)));
-    before = changed(before, row);
+    repack(row.change());
     keyHash = row.to();
-    count();
     return true;
+  }
+
+  private void repack(UnaryOperator<RowImage> change) {
+    replace(it -> new Sent(it.maxSeq(), it.upTo(), changed(it.image(), change)));
+    before = changed(before, change);
+    packedAs = table;
+    count();
   }
 
   private static boolean isChanged(@Nullable RowImage image, RenumberedRow row) {
     return image != null && !image.tombstone() && !row.change().apply(image).equals(image);
   }
 
-  private byte @Nullable [] changed(byte @Nullable [] packed, RenumberedRow row) {
+  private byte @Nullable [] changed(byte @Nullable [] packed, UnaryOperator<RowImage> change) {
     RowImage image = unpack(packed);
-    return image == null ? null : pack(row.change().apply(image));
+    return image == null ? null : pack(change.apply(image));
   }
 
   private void forgetImages() {
@@ -244,7 +259,11 @@ final class KeyHistory {
    *
    * @param follows whether a patch was found by comparing with the newest version here
    */
+  @SuppressWarnings("ReferenceEquality")
   void sent(long maxSeq, long upTo, @Nullable RowImage image, boolean follows) {
+    if (table != packedAs) {
+      repack(UnaryOperator.identity());
+    }
     List<Sent> sent = versions();
     Sent version =
         new Sent(
@@ -434,4 +453,5 @@ final class KeyHistory {
     byte[] image = version.image();
     return version.maxSeq() > applied && image != null && !PackedRows.isPatch(image);
   }
+
 }

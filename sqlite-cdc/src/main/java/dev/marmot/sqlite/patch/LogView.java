@@ -1,5 +1,10 @@
 package dev.marmot.sqlite.patch;
 
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.ddl.state.KnownFile;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -19,7 +24,9 @@ public final class LogView {
   private final DatabaseSchema schema;
   private final Map<Long, TableSchema> byNumber = new HashMap<>();
   private final Map<String, Long> numbers = new HashMap<>();
+  private final Map<Long, Long> byIdentity = new HashMap<>();
   private final Map<Long, TrackedTable> tracked = new HashMap<>();
+  private @Nullable FileSchema recorded;
 
   private LogView(Connection connection, ChangeLog log, DatabaseSchema schema) {
     this.connection = connection;
@@ -28,6 +35,7 @@ public final class LogView {
     for (TableSchema table : schema.tables().values()) {
       byNumber.put(table.id(), table);
       numbers.put(table.name(), table.id());
+ byIdentity.put(table.identity(), table.id());
     }
   }
 
@@ -55,6 +63,11 @@ public final class LogView {
     return numbers.getOrDefault(table, -1L);
   }
 
+  /** The same for a table that may have been renamed or rebuilt since. */
+  long number(TableSchema later) {
+    return byIdentity.getOrDefault(later.identity(), -1L);
+  }
+
   /**
    * @param shared the declarations that any connection has met
    */
@@ -70,8 +83,20 @@ public final class LogView {
         table = new TrackedTable(ColumnTies.read(connection, declared), schema.encoding());
         shared.put(signature, table);
       }
+      MigratedTable identified = recorded().tables().get(declared.identity());
+      if (identified != null && declared.columns().stream().allMatch(name -> identified.column(name).isPresent())) {
+        table.identify(identified);
+      }
       tracked.put(number, table);
     }
     return table;
+  }
+
+  private FileSchema recorded() throws SQLException {
+    if (recorded == null) {
+      recorded = OwnTable.SCHEMA.exists(connection)
+          ? SchemaMemory.load(connection).map(KnownFile::schema).orElse(FileSchema.EMPTY) : FileSchema.EMPTY;
+    }
+    return recorded;
   }
 }

@@ -54,8 +54,7 @@ final class PendingVersions {
   /** Where before-images come from. */
   interface Source {
     /**
-     * Whether the log's rows from this one on were written after the snapshot, under this
-     * declaration.
+     * Whether the log's rows from this one on were written after the snapshot, which has their table.
      */
     boolean precedes(long seq, TrackedTable table) throws SQLException;
 
@@ -92,12 +91,11 @@ final class PendingVersions {
     return view.table(number, declarations);
   }
 
-  /** Null if the key has none. Images of another declaration of the table are dropped. */
-  @SuppressWarnings("ReferenceEquality")
+  /** Null if the key has none. */
   @Nullable KeyHistory get(@Nullable TrackedTable table, long keyHash) {
     KeyHistory history = keys.get(keyHash);
-    if (history != null && table != null && history.table() != table) {
-      change(history, () -> history.declaredAs(table));
+    if (history != null && table != null) {
+      history.declaredAs(table);
     }
     return table == null ? null : history;
   }

@@ -19,8 +19,9 @@ final class PinnedRows implements PendingVersions.Source {
   private @Nullable DatabaseSchema schema;
   private long cookie;
   private long newestSeq;
+private boolean identified;
 
-  PinnedRows(StoreOptions options, PendingVersions versions) {
+PinnedRows(StoreOptions options, PendingVersions versions) {
     this.options = options;
     this.versions = versions;
   }
@@ -40,9 +41,16 @@ final class PinnedRows implements PendingVersions.Source {
     reader = next;
     cookie = itsCookie;
     newestSeq = itsNewestSeq;
+identified = true;
     if (!applied.isEmpty()) {
       applied = new AppliedRows();
     }
+  }
+
+  /** The same where tables and columns may have exchanged their names. */
+  void holdUnidentified(SnapshotReader next, long itsCookie, long itsNewestSeq) {
+    hold(next, itsCookie, itsNewestSeq);
+    identified = false;
   }
 
   void release() {
@@ -59,22 +67,38 @@ final class PinnedRows implements PendingVersions.Source {
   }
 
   @Override
-  @SuppressWarnings("ReferenceEquality")
   public boolean precedes(long seq, TrackedTable table) throws SQLException {
-    return reader != null
-        && (seq > newestSeq || !options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE))
-        && versions.table(view(reader, cookie), table.schema().id()) == table;
+    return (seq > newestSeq || !options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE)) && pinned(table) != null;
+  }
+
+  /** The table as the snapshot declares it.  */
+  @SuppressWarnings("ReferenceEquality")
+  private @Nullable TrackedTable pinned(TrackedTable table) throws SQLException {
+    if (reader == null) {
+      return null;
+    }
+    LogView view = view(reader, cookie);
+    TrackedTable pinned = versions.table(view, view.number(table.schema()));
+    return pinned == table
+            || (pinned != null
+                && identified && pinned.hasKeysOf(table)
+                && options.keeps(MergeRule.ALTERED_TABLES_MERGE))
+        ? pinned : null;
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public @Nullable RowImage find(TrackedTable table, RowImage key) throws SQLException {
-    if (reader == null || applied.isUnknown(key.keyHash())) {
+    TrackedTable pinned = pinned(table);
+    if (reader == null || pinned == null || applied.isUnknown(key.keyHash())) {
       return null;
     }
-    RowImage written = applied.get(key.keyHash());
-    if (written != null) {
-      return written.shape().equals(table.shape()) ? written : null;
+    RowImage row = applied.get(key.keyHash());
+    if (row == null) {
+      row = reader.find(pinned, key, options.maxRowBytes());
+    } else if (!row.shape().equals(pinned.shape())) {
+      return null;
     }
-    return reader.find(table, key, options.maxRowBytes());
+    return row == null || pinned == table ? row : table.fitted(row);
   }
 }

@@ -117,16 +117,15 @@ public final class RememberedRows {
   }
 
   /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */
-  @SuppressWarnings("ReferenceEquality")
   public Map<Long, RowImage> all(long maxSeq) throws SQLException {
     return images.locked(
         () -> {
           Map<Long, RowImage> rows = new HashMap<>();
           for (KeyHistory history : versions.all()) {
-            RowImage row = history.newest() > maxSeq ? history.at(maxSeq) : null;
-            if (row != null
-                && versions.table(view, history.table().schema().id()) == history.table()) {
-              rows.put(row.keyHash(), row.content());
+            TrackedTable table = versions.table(view, view.number(history.table().schema()));
+            if (table != null && history.newest() > maxSeq) {
+              history.declaredAs(table);
+              Optional.ofNullable(history.at(maxSeq)).ifPresent(row -> rows.put(row.keyHash(), row.content()));
             }
           }
           return rows;

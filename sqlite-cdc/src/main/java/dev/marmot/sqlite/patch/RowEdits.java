@@ -104,6 +104,7 @@ public final class RowEdits {
         history.reinsertsAfter(afterSeq) && options.keeps(MergeRule.REINSERT_IS_INSERT);
     List<RowImage> kept = row.over() ? shadowed.under(row) : List.of();
     RowImage before = resends ? null : before(row, history, kept, afterSeq);
+
     if (before == null) {
       RowImage whole =
           whole(

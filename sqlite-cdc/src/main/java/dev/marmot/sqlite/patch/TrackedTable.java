@@ -1,5 +1,11 @@
 package dev.marmot.sqlite.patch;
 
+import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.RowImage;
+import java.util.Optional;
+import java.util.HashMap;
+import java.util.Map;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -10,8 +16,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One declaration of a table. The connections of a store share the object, so a before-image counts
- * only while its table is still this very one. Guarded by the lock of {@link BeforeImages}.
+ * One declaration of a table. The connections of a store share the object. Guarded by the lock of {@link BeforeImages}.
  */
 final class TrackedTable {
   private final TableSchema schema;
@@ -21,8 +26,10 @@ final class TrackedTable {
   private @Nullable MergePolicy policy;
   private @Nullable ColumnGroups groups;
   private boolean merges;
+  private @Nullable MigratedTable identified;
+  private final Map<TableShape, Optional<ImageFit>> fits = new HashMap<>();
 
-  /** What must be equal for before-images to stay valid. */
+  /** What is equal as long as the table is not altered. */
   record Signature(TableSchema schema, String sql) {}
 
   TrackedTable(ColumnTies ties, String encoding) {
@@ -38,6 +45,28 @@ final class TrackedTable {
 
   TableShape shape() {
     return shape;
+  }
+
+  /** What the file records about this declaration: the identities and fills of its columns. */
+  void identify(MigratedTable table) {
+    if (!table.equals(identified)) {
+      identified = table;
+      fits.clear();
+    }
+  }
+
+  /** What every node makes of a row of an earlier declaration; null if that is not known. */
+  @Nullable RowImage fitted(RowImage earlier) {
+    MigratedTable table = identified;
+    return table == null ? null
+        : fits.computeIfAbsent(earlier.shape(), from -> ImageFit.of(from, shape, table, table))
+            .map(fit -> fit.apply(earlier)).orElse(null);
+  }
+
+  /** Whether a key names the same row in both. A rebuild gives rows without a key other rowids. */
+  boolean hasKeysOf(TrackedTable other) {
+    return schema.id() == other.schema.id()
+        || (!shape.rowidKey() && schema.keyKind() == other.schema.keyKind() && schema.key().equals(other.schema.key()));
   }
 
   long keyHash(List<SqliteValue> key) {

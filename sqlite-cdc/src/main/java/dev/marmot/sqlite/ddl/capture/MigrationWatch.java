@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
@@ -109,6 +110,18 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
 
     var unused = pin.renew(known.header());
+  }
+
+  /** Call when before-images are needed from now on, also if the schema is not the known one. */
+  public void supplyBeforeImages() {
+    movePin();
+    try {
+      if (options.keeps(MergeRule.PIN_AT_START)) {
+        pin.holdChanged();
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("begin the read snapshot", e);
+    }
   }
 
   /**

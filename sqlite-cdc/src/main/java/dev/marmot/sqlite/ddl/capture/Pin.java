@@ -54,6 +54,9 @@ public final class Pin implements AutoCloseable {
   private int moves;
   private Consumer<Boolean> holding = held -> {};
 
+  /** The state that is held is of the changed schema, and serves only for before-images. */
+  private boolean afterChange;
+
   /** Frames that the log had then. */
   private long waitedInVain;
 
@@ -123,6 +126,20 @@ public final class Pin implements AutoCloseable {
       now = move(known);
     }
     return now;
+  }
+
+  /** Holds the present state if there is no former one, so that updates from now on merge. */
+  synchronized void holdChanged() throws SQLException {
+    BeforeImages images = beforeImages;
+    if (header == null && images != null && images.isActive()) {
+      images.locked(() -> {
+        Header now = held.begin();
+        header = now;
+        afterChange = true;
+        images.pinBegins(held.rows(), now.cookie());
+        return true;
+      });
+    }
   }
 
   /** From now on the snapshot supplies these. */
@@ -216,7 +233,8 @@ public final class Pin implements AutoCloseable {
         held = spare;
         spare = former;
         header = now;
-        moved = true;
+afterChange = false;
+moved = true;
       }
       return now;
     } finally {
@@ -263,7 +281,7 @@ public final class Pin implements AutoCloseable {
 
   /** The file as it was; empty when there is no such state. Valid until the next call. */
   public synchronized Optional<Connection> before() {
-    return header == null ? Optional.empty() : Optional.of(held.connection());
+    return header == null || afterChange ? Optional.empty() : Optional.of(held.connection());
   }
 
   /** Lets the state go. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -105,10 +106,10 @@ final class SchemaAdoption {
   /** Logs the rows of which the comparison says nothing. */
   private void logUnknown(Recognised.Table table, KnownFile known, long captured, LongSupplier ids)
       throws SQLException {
-    boolean uncertain = table.rows() == Rows.UNCERTAIN;
-    boolean unproven = table.rows() == Rows.UNPROVEN;
-    boolean unknown = uncertain || unproven;
-    boolean merging = keepsBeforeImages(table, known);
+    boolean unknown = table.rows() == Rows.UNCERTAIN || table.rows() == Rows.UNPROVEN;
+    boolean merging = keepsBeforeImages(table);
+    // A resent row takes the before-image from the next update, so only a difference is resent.
+    boolean uncertain = table.rows() == Rows.UNCERTAIN && !(merging && isUnaltered(table, known));
     // The application's writes travel as what they are. The comparison finds what they then miss.
     boolean spared = unknown && merging && options.keeps(MergeRule.WRITTEN_ROWS_ARE_NOT_RESENT);
     LoggedKeys written = new LoggedKeys(table.table(), file.formerSeq());
@@ -128,10 +129,15 @@ final class SchemaAdoption {
     }
   }
 
-  private boolean keepsBeforeImages(Recognised.Table table, KnownFile known) {
-    return table.former() == table.table().id()
-        && Objects.equals(
-            known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
+  private boolean isUnaltered(Recognised.Table table, KnownFile known) {
+    return !table.rebuilt()
+        && Objects.equals(known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
+        && options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT);
+  }
+
+  private boolean keepsBeforeImages(Recognised.Table table) {
+    return table.former() != 0
+        && !(table.rebuilt() && table.table().keyKind() == TableSchema.KeyKind.ROWID)
         && merges.test(table.table().name())
         && options.keeps(MergeRule.UNALTERED_TABLES_MERGE);
   }

@@ -112,11 +112,19 @@ public final class ImageFit {
     if (table == null) {
       return GONE;
     }
-    Optional<TableShape> found = shapes.apply(table.name());
-    if (found.isEmpty() || found.get().rowidKey() != from.rowidKey()) {
-      return UNCHANGED; // the row has no place here: whoever writes it says why
-    }
-    TableShape to = found.get();
+    // Where the row has no place here, whoever writes it says why.
+    return shapes.apply(table.name())
+        .flatMap(to -> of(from, to, table, ordered.tables().getOrDefault(table.id(), table)))
+        .orElse(UNCHANGED);
+  }
+
+  /**
+   * The same for one table; empty if its key has changed.
+   *
+   * @param common the table without the file's own changes
+   */
+  public static Optional<ImageFit> of(TableShape from, TableShape to, MigratedTable table, MigratedTable common) {
+
     Map<Long, Integer> sources = sources(from);
     int[] keys =
         from.rowidKey()
@@ -125,9 +133,8 @@ public final class ImageFit {
                 .limit(to.keyColumns().size())
                 .mapToInt(id -> sources.getOrDefault(id, -1))
                 .toArray();
-    return IntStream.of(keys).anyMatch(source -> source < 0)
-        ? UNCHANGED
-        : new ImageFit(from, to, keys, table, ordered.tables().getOrDefault(table.id(), table));
+    return to.rowidKey() != from.rowidKey() || IntStream.of(keys).anyMatch(source -> source < 0)
+        ? Optional.empty() : Optional.of(new ImageFit(from, to, keys, table, common));
   }
 
   /** Where the columns are, by identity. */

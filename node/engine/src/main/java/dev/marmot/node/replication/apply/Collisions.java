@@ -150,9 +150,8 @@ final class Collisions {
         step.pending() || step.unchanged() ? List.<ReplicaRow>of() : row.colliders()) {
       if (other.pending().isEmpty() && !own && isAboutToChange(other.image())) {
         displace(other, row.image());
-      } else if (other.pending().isPresent()
-          ? !cameFirst(other, row, target)
-          : own && !step.claims() && claim(other).isPresent()) {
+      } else if ((own && !step.claims() && claim(other).isPresent())
+          || (other.pending().isPresent() && !cameFirst(other, row, target))) {
         outcome = Outcome.BLOCKED;
       } else if (target.isCopy()) {
         row.hold(changes.origin(), Held.CONTESTED);

@@ -18,7 +18,7 @@ public enum KnownFault {
     @Override
     boolean explains(Finding finding, Round round) {
       return (finding.is(Kind.OVERWRITTEN_VALUE)
-              || (finding.is(Kind.WRONG_COUNTER) && round.losesIncrements(finding.table())))
+              || (finding.is(Kind.WRONG_COUNTER) && round.hasPrimary()))
           && round.writers(finding.row()).count() > 1
           && round
               .writers(finding.row())
@@ -26,39 +26,6 @@ public enum KnownFault {
                   node ->
                       round.hasStatedCause(
                           new Round.WholeUpdate(node, finding.table(), finding.row())));
-    }
-  },
-
-  /**
-   * After a schema statement or VACUUM that it did not watch, Marmot resends rows of all tables.
-   */
-  UNWATCHED_SCHEMA_STATEMENT_RESENDS_ROWS {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.SENT_WHOLE, Kind.OVERWRITTEN_VALUE, Kind.WRONG_COUNTER, Kind.EXTRA_ROW)
-          && round
-              .changedSchemaUnwatched()
-              .flatMap(round::of)
-              .anyMatch(it -> it.names(finding.row()) || it.token().equals(finding.row()));
-    }
-  },
-
-  /**
-   * After a schema statement that Marmot did not watch, it resends rows. A parent that is deleted
-   * meanwhile leaves its new children as orphans.
-   */
-  RESENT_PARENT_LEAVES_ORPHANS {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.FOREIGN_KEY_CHECK, Kind.WRONG_VALUE, Kind.EXTRA_ROW)
-          && Workload.of(finding.table()) == Workload.FOREIGN_KEYS
-          && round
-              .changedSchemaUnwatched()
-              .flatMap(round::of)
-              .anyMatch(
-                  it ->
-                      it.names(finding.row())
-                          && (it.inserts() || it.actions().contains(Action.MOVE)));
     }
   },
 

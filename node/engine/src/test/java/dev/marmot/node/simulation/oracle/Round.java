@@ -130,11 +130,6 @@ public final class Round {
     return vacuumed.contains(node) || of(node).anyMatch(Commit::changesSchema);
   }
 
-  /** The nodes whose Marmot may not have been running when they did so. */
-  Stream<Integer> changedSchemaUnwatched() {
-    return restarted.stream().filter(this::changedSchema);
-  }
-
   /** Whether a reader has seen a part of the statement that inserted the row. */
   boolean wasTorn(String table, String row) {
     return seenByReaders.stream()
@@ -149,22 +144,14 @@ public final class Round {
   }
 
   /**
-   * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
-   * the application wrote the row, or the row's own table was altered.
+   * Whether the manual allows this: the node was the only writer, or Marmot was stopped after or while the application wrote the row.
    */
   boolean hasStatedCause(WholeUpdate update) {
     boolean anyRow = update.row().isEmpty();
     return primaries.contains(update.node())
         || of(update.node())
             .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
-        || commits.stream()
-            .flatMap(it -> it.altered().stream())
-            .anyMatch(it -> anyRow || it.equals(update.table()));
-  }
-
-  /** Whether the manual allows that: there was a single writer, or the table was altered. */
-  boolean losesIncrements(String table) {
-    return hasPrimary() || commits.stream().anyMatch(it -> it.altered().equals(Optional.of(table)));
+        ;
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */
