@@ -106,6 +106,16 @@ public enum MergeRule {
   INSTALL_UNDOES_MOVES,
   /** A new child would be deleted where its parent's key is changed under ON UPDATE CASCADE. */
   CHILDREN_FOLLOW_NEW_KEYS,
+  /** An old row would be removed because another row has got the key that it was given. */
+  LOST_KEYS_RETURN,
+  /** The same where it has no before-image, and would count as an update of the other row. */
+  CHANGED_KEYS_ARE_INSERTS,
+  /** The same where it loses a UNIQUE value that it got together with its key. */
+  CHANGED_KEYS_KEEP_THEIR_PAST,
+  /** A row that two nodes give different keys would stay under both. */
+  FIRST_KEY_CHANGE_WINS,
+  /** A delete that loses to a change of the row's key would be in no conflict log. */
+  LOST_DELETES_ARE_LOGGED,
   /** An old row would be deleted with a parent whose key two nodes have inserted. */
   OLD_CHILDREN_STAY,
   /** Other children of such a parent would pass to the later row without an entry. */

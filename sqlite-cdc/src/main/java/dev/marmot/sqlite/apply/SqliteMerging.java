@@ -247,7 +247,15 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean mayInsert(ReplicaRow row, boolean existed) {
-    return inserts(row, existed, () -> hasInserts(row));
+    return inserts(row, existed, () -> hasInserts(row)) || (!existed && hadOtherKey(row));
+  }
+
+  private boolean hadOtherKey(ReplicaRow row) {
+    return !hasLostLocalWrites(row)
+        && keeps(MergeRule.CHANGED_KEYS_ARE_INSERTS)
+        && recall(row, rows -> rows.formerKey(row.image()))
+            .filter(key -> tx.row(tx.under(row.image().keyOnly(), key)).stored().isEmpty())
+            .isPresent();
   }
 
   @Override

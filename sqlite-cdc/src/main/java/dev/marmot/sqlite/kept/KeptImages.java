@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.kept;
 
-import java.util.stream.Stream;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -24,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Lets what is kept beside the tables follow a change of the schema: it goes by the names of the
@@ -182,7 +182,8 @@ public final class KeptImages {
     }
     RowImage now = fit.apply(image);
     if (!now.equals(image)) {
-      List<RowImage> images = Stream.concat(Stream.of(now), stored.seen().map(fit::apply).stream()).toList();
+      List<RowImage> images =
+          Stream.concat(Stream.of(now), stored.seen().map(fit::apply).stream()).toList();
       try (Query query =
           new Query(
               connection, "UPDATE main.__marmot_" + kept + " SET image=?3 WHERE tbl=?1 AND k=?2")) {

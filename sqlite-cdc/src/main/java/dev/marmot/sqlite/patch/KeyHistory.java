@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 152;
+  private static final int KEY_BYTES = 160;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -48,6 +48,7 @@ final class KeyHistory {
   private long keyHash;
   private byte @Nullable [] before;
   private long bytes = KEY_BYTES;
+  private long oldest;
   private long newest;
   private boolean deleted;
   private boolean updated;
@@ -73,8 +74,8 @@ final class KeyHistory {
 
   KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
     this.table = table;
-this.packedAs = table;
-this.keyHash = keyHash;
+    this.packedAs = table;
+    this.keyHash = keyHash;
     this.before = pack(before);
     bytes += bytes(this.before);
   }
@@ -130,6 +131,10 @@ this.keyHash = keyHash;
     return bytes + (increments == null ? 0 : increments.bytes());
   }
 
+  long oldest() {
+    return oldest;
+  }
+
   long newest() {
     return newest;
   }
@@ -162,6 +167,7 @@ this.keyHash = keyHash;
       deleted = delete;
     }
     updated = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate();
+    oldest = oldest == 0 ? seq : oldest;
     newest = seq;
   }
 
@@ -453,5 +459,4 @@ this.keyHash = keyHash;
     byte[] image = version.image();
     return version.maxSeq() > applied && image != null && !PackedRows.isPatch(image);
   }
-
 }

@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.ddl.state.SchemaMemory;
-import dev.marmot.sqlite.ddl.state.KnownFile;
-import dev.marmot.sqlite.ddl.model.MigratedTable;
-import dev.marmot.sqlite.ddl.model.FileSchema;
-import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.ddl.state.KnownFile;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -35,7 +35,7 @@ public final class LogView {
     for (TableSchema table : schema.tables().values()) {
       byNumber.put(table.id(), table);
       numbers.put(table.name(), table.id());
- byIdentity.put(table.identity(), table.id());
+      byIdentity.put(table.identity(), table.id());
     }
   }
 
@@ -84,7 +84,8 @@ public final class LogView {
         shared.put(signature, table);
       }
       MigratedTable identified = recorded().tables().get(declared.identity());
-      if (identified != null && declared.columns().stream().allMatch(name -> identified.column(name).isPresent())) {
+      if (identified != null
+          && declared.columns().stream().allMatch(name -> identified.column(name).isPresent())) {
         table.identify(identified);
       }
       tracked.put(number, table);
@@ -94,8 +95,10 @@ public final class LogView {
 
   private FileSchema recorded() throws SQLException {
     if (recorded == null) {
-      recorded = OwnTable.SCHEMA.exists(connection)
-          ? SchemaMemory.load(connection).map(KnownFile::schema).orElse(FileSchema.EMPTY) : FileSchema.EMPTY;
+      recorded =
+          OwnTable.SCHEMA.exists(connection)
+              ? SchemaMemory.load(connection).map(KnownFile::schema).orElse(FileSchema.EMPTY)
+              : FileSchema.EMPTY;
     }
     return recorded;
   }

@@ -54,7 +54,8 @@ final class PendingVersions {
   /** Where before-images come from. */
   interface Source {
     /**
-     * Whether the log's rows from this one on were written after the snapshot, which has their table.
+     * Whether the log's rows from this one on were written after the snapshot, which has their
+     * table.
      */
     boolean precedes(long seq, TrackedTable table) throws SQLException;
 
@@ -212,24 +213,37 @@ final class PendingVersions {
    * has been inserted there since. The trigger logs the new key just before the old one.
    */
   List<SqliteValue> newKey(LogView view, KeyHistory gone) throws SQLException {
-    List<SqliteValue> key = new ArrayList<>();
-    TrackedTable table = gone.table();
-    if (gone.isUpdated()) {
-      view.log()
-          .tailWithCauses(
-              gone.newest() - 2,
-              (seq, number, cause, row) -> {
-                if (seq < gone.newest() && cause.table() == table.schema().id()) {
-                  key.addAll(view.log().key(row, RowReader.keyArity(table.schema())));
-                }
-                return false;
-              });
-    }
-    KeyHistory there =
-        key.isEmpty() || key.contains(SqliteValue.Null.NULL) ? null : keys.get(table.keyHash(key));
+    List<SqliteValue> key =
+        gone.isUpdated() ? updatedAt(view, gone.table(), gone.newest() - 1) : List.of();
+    KeyHistory there = key.isEmpty() ? null : keys.get(gone.table().keyHash(key));
     return there == null || there.keyHash() == gone.keyHash() || there.insertedAfter(gone.newest())
         ? List.of()
         : key;
+  }
+
+  /** The key that the row had before its first pending write, provided that no row is there now. */
+  List<SqliteValue> formerKey(LogView view, KeyHistory row) throws SQLException {
+    List<SqliteValue> key = updatedAt(view, row.table(), row.oldest() + 1);
+    KeyHistory there = key.isEmpty() ? null : keys.get(row.table().keyHash(key));
+    return there != null && there.newest() == row.oldest() + 1 && there.isUpdated()
+        ? key
+        : List.of();
+  }
+
+  /** The key in one row of the log; empty unless that is an update in this table. */
+  private static List<SqliteValue> updatedAt(LogView view, TrackedTable table, long seq)
+      throws SQLException {
+    List<SqliteValue> key = new ArrayList<>();
+    view.log()
+        .tailWithCauses(
+            seq - 1,
+            (found, number, cause, row) -> {
+              if (found == seq && cause.table() == table.schema().id()) {
+                key.addAll(view.log().key(row, RowReader.keyArity(table.schema())));
+              }
+              return false;
+            });
+    return key.contains(SqliteValue.Null.NULL) ? List.of() : key;
   }
 
   /** A capture begins after this change log row. */

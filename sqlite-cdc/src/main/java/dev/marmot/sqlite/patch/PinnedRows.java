@@ -19,9 +19,9 @@ final class PinnedRows implements PendingVersions.Source {
   private @Nullable DatabaseSchema schema;
   private long cookie;
   private long newestSeq;
-private boolean identified;
+  private boolean identified;
 
-PinnedRows(StoreOptions options, PendingVersions versions) {
+  PinnedRows(StoreOptions options, PendingVersions versions) {
     this.options = options;
     this.versions = versions;
   }
@@ -41,7 +41,7 @@ PinnedRows(StoreOptions options, PendingVersions versions) {
     reader = next;
     cookie = itsCookie;
     newestSeq = itsNewestSeq;
-identified = true;
+    identified = true;
     if (!applied.isEmpty()) {
       applied = new AppliedRows();
     }
@@ -68,10 +68,11 @@ identified = true;
 
   @Override
   public boolean precedes(long seq, TrackedTable table) throws SQLException {
-    return (seq > newestSeq || !options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE)) && pinned(table) != null;
+    return (seq > newestSeq || !options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE))
+        && pinned(table) != null;
   }
 
-  /** The table as the snapshot declares it.  */
+  /** The table as the snapshot declares it. */
   @SuppressWarnings("ReferenceEquality")
   private @Nullable TrackedTable pinned(TrackedTable table) throws SQLException {
     if (reader == null) {
@@ -81,9 +82,11 @@ identified = true;
     TrackedTable pinned = versions.table(view, view.number(table.schema()));
     return pinned == table
             || (pinned != null
-                && identified && pinned.hasKeysOf(table)
+                && identified
+                && pinned.hasKeysOf(table)
                 && options.keeps(MergeRule.ALTERED_TABLES_MERGE))
-        ? pinned : null;
+        ? pinned
+        : null;
   }
 
   @Override

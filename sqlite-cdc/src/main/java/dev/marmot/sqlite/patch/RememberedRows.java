@@ -7,7 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +24,17 @@ public final class RememberedRows {
     this.view = view;
   }
 
-  private <T> Optional<T> ask(RowImage row, Function<KeyHistory, @Nullable T> question)
-      throws SQLException {
-    return images.locked(() -> Optional.ofNullable(history(row)).map(question));
+  private interface Question<T> {
+    @Nullable T to(KeyHistory history) throws SQLException;
   }
 
-  private @Nullable KeyHistory history(RowImage row) throws SQLException {
-    return versions.get(versions.table(view, view.number(row.table())), row.keyHash());
+  private <T> Optional<T> ask(RowImage row, Question<T> question) throws SQLException {
+    return images.locked(
+        () -> {
+          KeyHistory history =
+              versions.get(versions.table(view, view.number(row.table())), row.keyHash());
+          return Optional.ofNullable(history == null ? null : question.to(history));
+        });
   }
 
   /**
@@ -82,13 +85,12 @@ public final class RememberedRows {
 
   /** The key that a pending UPDATE has given a row which is gone from the file. */
   public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
-    return images.locked(
-        () -> {
-          KeyHistory history = history(row);
-          return Optional.of(
-                  history == null ? List.<SqliteValue>of() : versions.newKey(view, history))
-              .filter(key -> !key.isEmpty());
-        });
+    return ask(row, history -> versions.newKey(view, history)).filter(key -> !key.isEmpty());
+  }
+
+  /** See {@link PendingVersions#formerKey}. */
+  public Optional<List<SqliteValue>> formerKey(RowImage row) throws SQLException {
+    return ask(row, history -> versions.formerKey(view, history)).filter(key -> !key.isEmpty());
   }
 
   /** Whether a whole row is known to be on its way after the change sets up to a change log row. */
@@ -125,7 +127,8 @@ public final class RememberedRows {
             TrackedTable table = versions.table(view, view.number(history.table().schema()));
             if (table != null && history.newest() > maxSeq) {
               history.declaredAs(table);
-              Optional.ofNullable(history.at(maxSeq)).ifPresent(row -> rows.put(row.keyHash(), row.content()));
+              Optional.ofNullable(history.at(maxSeq))
+                  .ifPresent(row -> rows.put(row.keyHash(), row.content()));
             }
           }
           return rows;

@@ -1,22 +1,23 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.ddl.model.MigratedTable;
-import dev.marmot.sqlite.ddl.model.ImageFit;
-import dev.marmot.sqlite.RowImage;
-import java.util.Optional;
-import java.util.HashMap;
-import java.util.Map;
 import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One declaration of a table. The connections of a store share the object. Guarded by the lock of {@link BeforeImages}.
+ * One declaration of a table. The connections of a store share the object. Guarded by the lock of
+ * {@link BeforeImages}.
  */
 final class TrackedTable {
   private final TableSchema schema;
@@ -58,15 +59,19 @@ final class TrackedTable {
   /** What every node makes of a row of an earlier declaration; null if that is not known. */
   @Nullable RowImage fitted(RowImage earlier) {
     MigratedTable table = identified;
-    return table == null ? null
+    return table == null
+        ? null
         : fits.computeIfAbsent(earlier.shape(), from -> ImageFit.of(from, shape, table, table))
-            .map(fit -> fit.apply(earlier)).orElse(null);
+            .map(fit -> fit.apply(earlier))
+            .orElse(null);
   }
 
   /** Whether a key names the same row in both. A rebuild gives rows without a key other rowids. */
   boolean hasKeysOf(TrackedTable other) {
     return schema.id() == other.schema.id()
-        || (!shape.rowidKey() && schema.keyKind() == other.schema.keyKind() && schema.key().equals(other.schema.key()));
+        || (!shape.rowidKey()
+            && schema.keyKind() == other.schema.keyKind()
+            && schema.key().equals(other.schema.key()));
   }
 
   long keyHash(List<SqliteValue> key) {

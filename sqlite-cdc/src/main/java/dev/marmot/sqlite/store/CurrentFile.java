@@ -98,7 +98,7 @@ final class CurrentFile implements AutoCloseable {
     Consumer<StoreSides> begin =
         sides -> {
           sides.beforeImages().begin(allowed, adding);
-sides.schema().ifPresent(both -> both.capture().supplyBeforeImages());
+          sides.schema().ifPresent(both -> both.capture().supplyBeforeImages());
         };
     whenMoving(begin);
     begin.accept(sides());

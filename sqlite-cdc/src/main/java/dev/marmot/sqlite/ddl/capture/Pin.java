@@ -132,13 +132,14 @@ public final class Pin implements AutoCloseable {
   synchronized void holdChanged() throws SQLException {
     BeforeImages images = beforeImages;
     if (header == null && images != null && images.isActive()) {
-      images.locked(() -> {
-        Header now = held.begin();
-        header = now;
-        afterChange = true;
-        images.pinBegins(held.rows(), now.cookie());
-        return true;
-      });
+      images.locked(
+          () -> {
+            Header now = held.begin();
+            header = now;
+            afterChange = true;
+            images.pinBegins(held.rows(), now.cookie());
+            return true;
+          });
     }
   }
 
@@ -233,8 +234,8 @@ public final class Pin implements AutoCloseable {
         held = spare;
         spare = former;
         header = now;
-afterChange = false;
-moved = true;
+        afterChange = false;
+        moved = true;
       }
       return now;
     } finally {

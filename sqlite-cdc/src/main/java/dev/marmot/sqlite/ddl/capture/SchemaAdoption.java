@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.ddl.capture;
 
-import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -21,6 +20,7 @@ import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.kept.KeptImages;
 import dev.marmot.sqlite.kept.KeptRows;
+import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.search.IndexCapture;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -131,7 +131,8 @@ final class SchemaAdoption {
 
   private boolean isUnaltered(Recognised.Table table, KnownFile known) {
     return !table.rebuilt()
-        && Objects.equals(known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
+        && Objects.equals(
+            known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
         && options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT);
   }
 

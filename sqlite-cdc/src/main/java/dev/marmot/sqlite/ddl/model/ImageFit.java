@@ -113,7 +113,8 @@ public final class ImageFit {
       return GONE;
     }
     // Where the row has no place here, whoever writes it says why.
-    return shapes.apply(table.name())
+    return shapes
+        .apply(table.name())
         .flatMap(to -> of(from, to, table, ordered.tables().getOrDefault(table.id(), table)))
         .orElse(UNCHANGED);
   }
@@ -123,7 +124,8 @@ public final class ImageFit {
    *
    * @param common the table without the file's own changes
    */
-  public static Optional<ImageFit> of(TableShape from, TableShape to, MigratedTable table, MigratedTable common) {
+  public static Optional<ImageFit> of(
+      TableShape from, TableShape to, MigratedTable table, MigratedTable common) {
 
     Map<Long, Integer> sources = sources(from);
     int[] keys =
@@ -134,7 +136,8 @@ public final class ImageFit {
                 .mapToInt(id -> sources.getOrDefault(id, -1))
                 .toArray();
     return to.rowidKey() != from.rowidKey() || IntStream.of(keys).anyMatch(source -> source < 0)
-        ? Optional.empty() : Optional.of(new ImageFit(from, to, keys, table, common));
+        ? Optional.empty()
+        : Optional.of(new ImageFit(from, to, keys, table, common));
   }
 
   /** Where the columns are, by identity. */

@@ -270,15 +270,6 @@ final class Collisions {
         && (!window.isUnseen(changes, row, rules) || window.forgotten(changes, row).isPresent());
   }
 
-  /** Logs the row that an image replaces without having seen it. */
-  void overwritten(RowImage winner, RowImage loser, Reason reason) {
-    if (reason != Reason.EQUAL || !window.repeated().repeats(changes, winner, position)) {
-      tx.conflict(
-          conflict(loser, reason, Optional.empty())
-              .onlyIfWrittenIn(window.forgotten(changes, winner)));
-    }
-  }
-
   /** The entry names the winner if that takes over the loser's children. */
   private void displaced(RowImage image, RowImage winner) {
     boolean passes =

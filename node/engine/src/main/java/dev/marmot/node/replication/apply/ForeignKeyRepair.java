@@ -480,6 +480,14 @@ final class ForeignKeyRepair {
     return row.pending().isPresent() && !target.isRepair(row) ? cause.self() : orderedBy(image);
   }
 
+  /** The child's parent has returned to this key. */
+  void follow(Orphan orphan, List<SqliteValue> key) {
+    tx.row(orphan.child())
+        .stored()
+        .filter(child -> hasReference(child, orphan) && !repoint(child, orphan.places(), key))
+        .ifPresent(child -> target.notUndone(log(orphan, child)));
+  }
+
   /** Gives a reference other values; false if a constraint refuses them. */
   private boolean repoint(RowImage child, List<Integer> places, List<SqliteValue> reference) {
     List<SqliteValue> all = new ArrayList<>(child.key());

@@ -35,7 +35,7 @@ final class InstallMerging {
   private final List<PendingKey> children = new ArrayList<>();
   private Set<List<Long>> formerOrphans = Set.of();
 
-  private record Kept(RowImage key, PendingRebase.Local local) {}
+  private record Kept(RowImage key, KeyState.Local local) {}
 
   /**
    * @param writers the writer window of the snapshot
@@ -72,7 +72,7 @@ final class InstallMerging {
             ? target.seenAfter(row, own.maxSeq())
             : Optional.empty();
     target.ownApplied(own.maxSeq(), own.newest().seq());
-    PendingRebase.Local local = PendingRebase.Local.of(target, row, seen);
+    KeyState.Local local = KeyState.Local.of(target, row, seen);
     boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {
       return;
@@ -135,17 +135,15 @@ final class InstallMerging {
         new ForeignKeyRepair(new Repairs(tx, target, false), earlier, writers, cause, true);
     PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
     for (Kept one : kept) {
-      Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(tx::row);
+      Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(it -> tx.row(it.content()));
       WriterEntry replacer =
           writers.unseenReplacer(one.key().keyHash(), cause.base(), cause.self(), cause.file());
-      if (row.isPresent() && replacer != null && replacer.sort() == WriterEntry.Sort.OTHER) {
-        PendingRebase.afterUnedited(target, row.get(), one.local().seen());
-      } else if (row.isPresent() && replacer != null && !one.local().inserts()) {
-        rebase.replaced(row.get(), one.local(), replacer.origin(), replacer.position());
-      } else if (row.isPresent() && replacer != null) {
-        target.keepSeen(row.get(), one.key());
+      if (row.isPresent() && replacer != null) {
+        rebase.afterForeign(
+            row.get(), one.local(), replacer.sort(), replacer.origin(), replacer.position());
       } else if (row.isPresent()) {
-        rebase.keep(row.get(), one.local().seen(), one.local().inserts());
+        rebase.afterForeign(
+            row.get(), one.local(), WriterEntry.Sort.UPDATED_WHOLE, 0, cause.position());
       }
     }
     orphans().stream()

@@ -1,13 +1,16 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.node.replication.apply.KeyState.Local;
+import dev.marmot.node.replication.apply.Resolver.Effect;
+import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.node.replication.order.ChangeSet;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
@@ -18,33 +21,32 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the steps of merging for one change set: {@link Patches} before its rows are written, then
- * {@link UniqueRepair}, {@link PendingRebase} and {@link ForeignKeyRepair}. Confined to that change
- * set.
+ * What follows from the {@link Resolver}'s decisions once the rows of a change set are written:
+ * {@link UniqueRepair}, {@link KeyChanges}, {@link PendingRebase} and {@link ForeignKeyRepair}.
+ * Confined to that change set.
  */
 final class MergeRules {
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final Applying applying;
-  private final Patches patches;
+
   private final WriterWindow window;
   private final EarlierVersions earlier;
   private final ForeignKeyRepair repair;
   private final UniqueRepair unique;
   private final PendingRebase rebase;
-  private final List<Patches.Resolved> resolved = new ArrayList<>();
-  private final List<RowImage> unedited = new ArrayList<>();
+  private final KeyChanges keys;
+  private final List<Resolution> resolved = new ArrayList<>();
 
   /** By table, the columns outside the key that are in one group with a reference. */
   private final Map<String, List<Integer>> references = new HashMap<>();
 
-  private MergeRules(
-      ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying, int self) {
+  private MergeRules(ApplyTransaction tx, WriterWindow window, Applying applying, int self) {
     ChangeSet changes = applying.changes();
     this.tx = tx;
     this.target = tx.merging().orElseThrow();
     this.applying = applying;
-    this.patches = new Patches(tx, window, rules, applying);
+
     ForeignKeyRepair.Cause cause =
         new ForeignKeyRepair.Cause(
             changes.origin(),
@@ -68,63 +70,57 @@ final class MergeRules {
                 || !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT));
     this.unique = new UniqueRepair(applying, repairs, earlier, repair);
     this.rebase = new PendingRebase(tx, target, self, repair);
+    this.keys = new KeyChanges(applying, self, window, repairs, unique, repair);
   }
 
   /** Null if no row says what was done to it, and none can need a repair. */
   static @Nullable MergeRules of(
-      ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying, int self) {
+      ApplyTransaction tx, WriterWindow window, Applying applying, int self) {
     ChangeSet changes = applying.changes();
-    return changes.hasEdits() || tx.merging().filter(it -> repairs(it, changes)).isPresent()
-        ? new MergeRules(tx, window, rules, applying, self)
+    return changes.hasEdits()
+            || tx.merging()
+                .filter(it -> changes.rows().stream().anyMatch(row -> it.policyMerges(row.table())))
+                .isPresent()
+        ? new MergeRules(tx, window, applying, self)
         : null;
-  }
-
-  private static boolean repairs(MergeTarget target, ChangeSet changes) {
-    return (changes.undoable() || target.foreignKeys().any())
-        && changes.rows().stream().anyMatch(row -> target.policyMerges(row.table()));
   }
 
   UniqueRepair unique() {
     return unique;
   }
 
-  /** Call for each row that does not say what was done to it, before any is written. */
-  void unedited(ReplicaRow row) {
-    if (!target.merges(row.image().table()) || !target.keeps(MergeRule.REPAIR_UNEDITED)) {
-      return;
-    }
-    if (!row.image().tombstone()) {
-      unedited.add(row.image());
-      keepEarlier(row, null);
-    } else if (row.pending().isEmpty()) {
-      repair.removing(row, false);
-    }
+  KeyChanges keys() {
+    return keys;
   }
 
-  /** Call for each row that says what was done to it, before any is written. */
-  Patches.Resolved resolve(ReplicaRow row) {
-    Patches.Resolved one = patches.resolve(row);
+  /** Call for each row before any is written. */
+  void resolved(ReplicaRow row, Resolution one) {
+    RowImage sent = one.sent();
+    if (sent.edit().kind() == Edit.Kind.NONE
+        && !(target.merges(sent.table()) && target.keeps(MergeRule.REPAIR_UNEDITED))) {
+      return;
+    }
+    keys.note(row, one);
+    if (one.effect() == Effect.DROPPED && !applying.own()) {
+      return;
+    }
     resolved.add(one);
-    if (!row.image().tombstone() && one.effect() != Patches.Effect.DROPPED) {
-      keepEarlier(row, one.before());
+    RowImage before = one.effect() == Effect.MERGED ? one.key().ordered() : null;
+    if (!sent.tombstone() && one.effect() != Effect.DROPPED) {
+      keepEarlier(row, before);
     }
-    ReplicaRow result = one.row();
-    if (applying.own() && one.before() != null && result != null && one.sent().edit().claims()) {
-      unique.merged(one.before(), result);
+    RowImage result = one.result();
+    Local local = one.key().local();
+    if (result == null) {
+      orderedIsUnknown(row);
+    } else if (result.tombstone() && local == null) {
+      repair.removing(tx.row(result), applying.own());
+    } else if (applying.own() && before != null && sent.edit().claims()) {
+      unique.merged(before, tx.row(result));
     }
-    boolean stays = one.effect() == Patches.Effect.DROPPED && !applying.own();
-    if (result != null && !stays && one.local() == null && result.image().tombstone()) {
-      repair.removing(result, applying.own());
-    }
-    if (row.image().reusesKey()
-        && !applying.own()
-        && (one.local() == null || !one.local().inserts())) {
+    if (sent.reusesKey() && !applying.own() && (local == null || !local.inserts())) {
       repair.reusing(row);
     }
-    if (result == null && !stays) {
-      orderedIsUnknown(row);
-    }
-    return one;
   }
 
   /**
@@ -214,13 +210,6 @@ final class MergeRules {
     }
   }
 
-  /** Whether the origin's patches keep a write of another node out of the conflict log. */
-  boolean hidesConflict(RowImage sent, ReplicaRow row) {
-    return target.keeps(MergeRule.LOOK_PAST_PATCHES)
-        ? patches.overwroteOthers(sent, row)
-        : patches.wroteLast(sent);
-  }
-
   /**
    * The rows whose unique values take effect, although this node cannot tell their other values.
    */
@@ -228,7 +217,7 @@ final class MergeRules {
     return resolved.stream()
         .filter(
             one ->
-                one.effect() == Patches.Effect.UNKNOWN
+                one.effect() == Effect.UNKNOWN
                     && (one.sent().edit().claims()
                         || !target.keeps(MergeRule.ONLY_CLAIMS_DISPLACE)))
         .map(one -> tx.row(one.sent()))
@@ -241,26 +230,29 @@ final class MergeRules {
    * @return the old rows that were removed, because a write could not be undone
    */
   List<Conflict> finish(List<RowImage> displaced) {
+    keys.removeDoubles();
     unique.run();
+    keys.restore();
     displaced.forEach(repair::displaced);
-    unedited.forEach(repair::written);
-    for (Patches.Resolved one : resolved) {
-      PendingRebase.Local local = one.local();
-      ReplicaRow row = one.row();
-      if (one.effect() == Patches.Effect.DROPPED && !applying.own()) {
-        continue;
-      }
+    for (Resolution one : resolved) {
+      Local local = one.key().local();
+      RowImage result = one.result();
       if (local != null && applying.own()) {
         rebase.afterOwn(one, local);
       } else if (local != null && tx.row(one.sent()).pending().isPresent()) {
-        rebase.afterForeign(one, local, applying);
-      } else if (row != null
-          && !row.image().tombstone()
+        rebase.afterForeign(
+            tx.row(one.sent()),
+            local,
+            WriterEntry.Sort.of(one.sent()),
+            applying.changes().origin(),
+            applying.position());
+      } else if (result != null
+          && !result.tombstone()
           && applying.own()
           && one.sent().tombstone()) {
-        repair.revealed(row.image());
-      } else if (row != null && !row.image().tombstone()) {
-        repair.written(row.image());
+        repair.revealed(result);
+      } else if (result != null && !result.tombstone()) {
+        repair.written(result);
       }
     }
     repair.run();

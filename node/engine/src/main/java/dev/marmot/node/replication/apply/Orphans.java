@@ -94,7 +94,7 @@ final class Orphans {
    * The same for any other insert. Both rows may stand for one thing, so the children of the
    * earlier one stay.
    */
-  void logPassing(ReplicaRow row, boolean own) {
+  void logPassing(ReplicaRow row, boolean own, KeyChanges keys) {
     RowImage image = row.image();
     long seenUpTo = image.over() ? -1 : changes.base();
     if ((!image.over() && !window.hasUnseen(changes))
@@ -106,7 +106,7 @@ final class Orphans {
     if (checks.any() && checks.isReferenced(image) && earlier(row, own).isPresent()) {
       for (Orphan orphan : checks.childrenOf(List.of(image), parent -> true)) {
         ReplicaRow child = tx.row(orphan.child());
-        if (belongsToEarlier(child, own)) {
+        if (belongsToEarlier(child, own) && !keys.takesAlong(orphan)) {
           var unused = collisions.keptOrphan(child.image(), loser(child));
         }
       }
@@ -129,7 +129,7 @@ final class Orphans {
         && merging
             .filter(target -> target.merges(row.image().table()))
             .filter(target -> target.keeps(MergeRule.INSERT_IN_FLIGHT))
-            .filter(target -> PendingRebase.Local.of(target, row, target.seen(row)).inserts())
+            .filter(target -> KeyState.Local.of(target, row, target.seen(row)).inserts())
             .isPresent();
   }
 

@@ -1,5 +1,8 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.node.replication.apply.KeyState.Local;
+import dev.marmot.node.replication.apply.Resolver.Effect;
+import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ColumnGroups;
@@ -9,6 +12,7 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
@@ -22,45 +26,25 @@ import org.jspecify.annotations.Nullable;
  * @param repair is told what happens to rows in the file
  */
 record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignKeyRepair repair) {
-  /**
-   * A pending key before another version is ordered.
-   *
-   * @param seen the ordered values on which its local writes are based; null if they are not known
-   * @param inserts whether these writes create a row, which has nothing to do with the ordered one
-   * @param isOrdered whether the local row equals the ordered one that is being replaced, so that
-   *     no write is lost with it
-   */
-  record Local(@Nullable RowImage seen, boolean inserts, boolean isOrdered) {
-    static Local of(MergeTarget target, ReplicaRow row, Optional<RowImage> seen) {
-      boolean existed = seen.filter(it -> !it.tombstone()).isPresent();
-      boolean isNew = seen.isPresent() && !existed && row.stored().isPresent();
-      boolean isOrdered =
-          row.image().edit().replaces()
-              && row.stored()
-                  .flatMap(it -> target.ordered(row).filter(it::sameContent))
-                  .isPresent();
-      return new Local(seen.orElse(null), isNew || target.mayInsert(row, existed), isOrdered);
-    }
-  }
-
   /** This node's own row is ordered, and the key has newer writes. */
-  void afterOwn(Patches.Resolved resolved, Local local) {
+  void afterOwn(Resolution resolved, Local local) {
     ReplicaRow row = tx.row(resolved.sent());
     RowImage seen = local.seen();
-    if (resolved.effect() == Patches.Effect.AS_SENT) {
+    if (resolved.effect() == Effect.AS_SENT) {
+      boolean concurrent = resolved.key().race().concurrent();
       boolean remembered = target.remembersSent(row);
       // The memory does not know yet of a write that this transaction has made.
-      if (!resolved.concurrent() && remembered && row.pending().orElse(0) < Long.MAX_VALUE) {
+      if (!concurrent && remembered && row.pending().orElse(0) < Long.MAX_VALUE) {
         row.unhide(); // so its later change sets need no transaction
         row.unskip();
         return;
       }
       // Otherwise the local row may have taken in other nodes' writes since the capture.
-      boolean isBase = remembered || !resolved.concurrent() || resolved.sent().movable();
+      boolean isBase = remembered || !concurrent || resolved.sent().movable();
       seen = isBase ? resolved.sent().content() : null;
-    } else if (seen != null && resolved.effect() != Patches.Effect.DROPPED) {
+    } else if (seen != null && resolved.effect() != Effect.DROPPED) {
       seen = RowPatches.apply(seen, resolved.sent());
-    } else if (resolved.effect() == Patches.Effect.MERGED && resolved.sent().edit().isWhole()) {
+    } else if (resolved.effect() == Effect.MERGED && resolved.sent().edit().isWhole()) {
       seen = basedOnWhole(row).orElse(null);
     }
     row.skip();
@@ -76,27 +60,41 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
         .flatMap(local -> target.groups(row).map(it -> it.revert(sent, local, it.counters())));
   }
 
-  /** Another node's row is ordered. */
-  void afterForeign(Patches.Resolved resolved, Local local, Applying applying) {
-    ReplicaRow row = tx.row(resolved.sent());
+  /**
+   * Another node's write is ordered, by a change set or a snapshot.
+   *
+   * @param row with the image of that write
+   */
+  void afterForeign(ReplicaRow row, Local local, Sort sort, int writer, long position) {
     if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
       row.unhide();
     }
-    if (resolved.sent().edit().replaces() && !local.inserts()) {
-      replaced(row, local, applying.changes().origin(), applying.position());
-    } else if (resolved.sent().edit().replaces()) {
-      target.keepSeen(row, row.image().keyOnly()); // so it neither patches nor deletes another row
-    } else if (local.seen() != null) {
-      keep(row, local.seen(), local.inserts());
-    } else if (resolved.sent().edit().isPatch()
+    RowImage sent = row.image();
+    RowImage seen = local.seen();
+    boolean replaces = sort == Sort.INSERTED || sort == Sort.DELETED;
+    if (sort == Sort.OTHER) {
+      // It may be a new row, so the local one will replace it. An absent one stays no delete.
+      if ((seen != null && seen.tombstone())
+          || (row.stored().isPresent() && target.keeps(MergeRule.UNEDITED_REPLACES))) {
+        target.keepSeen(row, sent.keyOnly());
+      }
+    } else if (replaces && !local.inserts()) {
+      replaced(row, local, writer, position);
+    } else if (replaces) {
+      target.keepSeen(row, sent.keyOnly()); // so it neither patches nor deletes another row
+    } else if (seen != null) {
+      keep(row, seen, local.inserts());
+    } else if (sent.edit().isPatch()
+        && !sent.tombstone()
         && !local.inserts()
         && target.keeps(MergeRule.MERGE_BY_VALUE)) {
-      mergeByValue(row);
+      // Without a before-image, groups that still have the former values count as unchanged.
+      var unused = rebase(row, RowPatches.before(sent), sent);
     }
   }
 
   /** Stores what the local row is based on, after that has taken in the ordered row. */
-  void keep(ReplicaRow row, @Nullable RowImage seen, boolean inserts) {
+  private void keep(ReplicaRow row, @Nullable RowImage seen, boolean inserts) {
     if (seen != null) {
       Optional<RowImage> ordered =
           inserts || !target.keeps(MergeRule.REBASE) ? Optional.empty() : row.hidden();
@@ -141,16 +139,6 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     return !other.tombstone() && local.shape().equals(other.shape());
   }
 
-  /**
-   * Without a before-image, groups that still have the patch's former values count as unchanged.
-   */
-  private void mergeByValue(ReplicaRow row) {
-    RowImage patch = row.image();
-    if (!patch.tombstone()) {
-      var unused = rebase(row, RowPatches.before(patch), patch);
-    }
-  }
-
   /** False if a pending row, or the schema, is in the way. */
   private boolean write(RowImage image, RowImage earlier) {
     ReplicaRow row = tx.row(image);
@@ -173,7 +161,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
    *
    * @param row with that image
    */
-  void replaced(ReplicaRow row, Local local, int winner, long position) {
+  private void replaced(ReplicaRow row, Local local, int winner, long position) {
     RowImage ordered = row.image().content();
     Optional<RowImage> stored = row.stored();
     boolean tooLarge =
@@ -216,20 +204,6 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
               // The nearest position is for the first version that the other nodes drop.
               target.isInFlight(tx.row(stored)) ? position : position - 1,
               Reason.DELETED));
-    }
-  }
-
-  /**
-   * A row that does not say what was done to it may be a new one, so the local row will replace it.
-   *
-   * @param seen on which the local writes were based; if on no row, an absent one is not a delete
-   */
-  static void afterUnedited(MergeTarget target, ReplicaRow row, @Nullable RowImage seen) {
-    if ((seen != null && seen.tombstone())
-        || (row.pending().isPresent()
-            && row.stored().isPresent()
-            && target.keeps(MergeRule.UNEDITED_REPLACES))) {
-      target.keepSeen(row, row.image().keyOnly());
     }
   }
 }

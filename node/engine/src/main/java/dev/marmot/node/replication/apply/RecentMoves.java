@@ -18,23 +18,40 @@ final class RecentMoves {
 
   private final Map<Long, Move> moves = new LinkedHashMap<>();
 
+  /** The changes of keys, by the hashes of the new ones. */
+  private final Map<Long, Move> arrivals = new LinkedHashMap<>();
+
   /**
    * @param outline has the key and the edit
    */
   record Move(RowImage outline, long position, long file) {}
 
   /**
-   * @param row a patch of only the groups that have references, or a tombstone with a new key
+   * @param row a patch of only the groups that have references
    */
   void add(RowImage row, long position, long file) {
-    RowImage outline = row.keyOnly().edited(row.edit(), false);
-    moves.remove(row.keyHash());
-    if (Slicer.rawBytes(outline) <= MOST_BYTES) {
-      moves.put(row.keyHash(), new Move(outline, position, file));
+    put(moves, row.keyHash(), new Move(row.keyOnly().edited(row.edit(), false), position, file));
+  }
+
+  /** The same for a tombstone, with the hash of its new key. */
+  void add(RowImage row, long newKeyHash, long position, long file) {
+    add(row, position, file);
+    put(arrivals, newKeyHash, new Move(row.keyOnly().edited(row.edit(), false), position, file));
+  }
+
+  private static void put(Map<Long, Move> newest, long keyHash, Move move) {
+    newest.remove(keyHash);
+    if (Slicer.rawBytes(move.outline()) <= MOST_BYTES) {
+      newest.put(keyHash, move);
     }
-    if (moves.size() > MOST_ROWS) {
-      moves.remove(moves.keySet().iterator().next());
+    if (newest.size() > MOST_ROWS) {
+      newest.remove(newest.keySet().iterator().next());
     }
+  }
+
+  /** The change that has given a row this key. */
+  Optional<Move> arrival(RowImage row) {
+    return Optional.ofNullable(arrivals.get(row.keyHash()));
   }
 
   private Optional<Move> of(RowImage row) {

@@ -2,10 +2,12 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,22 +44,36 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
 
   /**
    * Settles a key that is pending only for a resend, because another node's row has come. The local
-   * row may hold a write that no trigger saw, so it is kept in the conflict log.
+   * row may hold a write that no trigger saw, so it is merged and resent, or else logged.
    *
    * @param covered newest row of this file's change log that the transaction has applied
+   * @return the row to go on with
    */
-  ReplicaRow override(ReplicaRow row, long covered, Collisions collisions) {
-    Optional<ReplicaRow> winner = row.overrideResend(covered);
-    winner.ifPresent(
-        now ->
-            now.stored()
-                .filter(local -> !local.sameContent(now.image()))
-                .ifPresent(
-                    local ->
-                        collisions.lost(
-                            local,
-                            self,
-                            now.image().tombstone() ? Reason.DELETED : Reason.OVERWRITTEN)));
-    return winner.orElse(row);
+  ReplicaRow override(ReplicaRow row, KeyState.Race race, Applying applying, long covered) {
+    ChangeSet changes = applying.changes();
+    RowImage sent = row.image();
+    // What an older release resends is no write, so a resend of this node does not yield to it.
+    if (applying.own()
+        || (sent.resent() && !changes.resendsYield())
+        || Resolver.isDropped(sent, race)) {
+      return row;
+    }
+    ReplicaRow winner = row.overrideResend(covered).orElse(null);
+    if (winner == null) {
+      return row;
+    }
+    RowImage image = winner.image();
+    Optional<RowImage> local = winner.stored().filter(it -> !it.sameContent(image));
+    if (Resolver.isMerged(sent, race)) {
+      winner.resend();
+    } else if (local.isPresent()
+        && !(image.edit().hasBeforeImage() && local.get().sameContent(RowPatches.before(image)))) {
+      Reason reason = image.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
+      Conflict entry =
+          new Conflict(local.get().plain(), self, changes.origin(), applying.position(), reason);
+      tx.merging()
+          .ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
+    }
+    return winner;
   }
 }

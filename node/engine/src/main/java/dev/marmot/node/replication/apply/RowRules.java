@@ -1,6 +1,8 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.replication.apply.Resolver.Effect;
+import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.node.replication.apply.RowWrites.Step;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChangeSet;
@@ -8,16 +10,17 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -106,8 +109,11 @@ public final class RowRules {
    */
   private void addWriters(ChangeSet changes, List<RowImage> rows, long position, int slot) {
     for (int i = 0; i < rows.size(); i++) {
-      if (!rows.get(i).edit().newKey().isEmpty()) {
-        window.moves().add(rows.get(i), position, changes.file());
+      RowImage row = rows.get(i);
+      if (!row.edit().newKey().isEmpty()) {
+        window
+            .moves()
+            .add(row, tx.under(row, row.edit().newKey()).keyHash(), position, changes.file());
       }
     }
     for (WriterEntry writer :
@@ -142,13 +148,9 @@ public final class RowRules {
       tx.expect(changes.rows());
     }
     Collisions collisions = new Collisions(tx, window, rules, changes, own, position, self);
-    MergeRules merging = MergeRules.of(tx, window, rules, applying, self);
+    MergeRules merging = MergeRules.of(tx, window, applying, self);
     Pass pass = new Pass(applying, collisions, merging);
-    Optional<UneditedRows> unedited =
-        tx.merging()
-            .filter(target -> !own && target.hasPendingKeys())
-            .map(target -> new UneditedRows(tx, target, changes));
-    changes.rows().forEach(image -> compare(image, pass));
+    changes.rows().forEach(pass::resolve);
     if (own) {
       tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
     }
@@ -156,7 +158,7 @@ public final class RowRules {
     addWriters(changes, pass.effective, position, slot);
     new RowWrites(tx, rules, kept, changes, collisions, merging == null ? null : merging.unique())
         .write(pass.steps, merging == null ? List.of() : merging.unknownClaims());
-    unedited.ifPresent(UneditedRows::written);
+
     tx.forEachWaiting(changes.origin(), kept::retry);
     removed = collisions.removed();
     if (merging == null) {
@@ -167,10 +169,12 @@ public final class RowRules {
   }
 
   /** A change set on its way through the passes. */
-  private static final class Pass {
+  private final class Pass {
     private final Applying applying;
     private final Collisions collisions;
     private final @Nullable MergeRules merging;
+    private final KeyStates states;
+    private final Resolver resolver;
     private final List<Step> steps = new ArrayList<>();
 
     /** The rows as they were sent, without those that were dropped. */
@@ -183,48 +187,100 @@ public final class RowRules {
       this.applying = applying;
       this.collisions = collisions;
       this.merging = merging;
+      this.states = new KeyStates(tx, window, rules, applying);
+      this.resolver =
+          new Resolver(
+              applying.changes().origin(),
+              applying.position(),
+              rule -> tx.merging().orElseThrow().keeps(rule));
     }
-  }
 
-  /** Finds out what an image makes of its row. */
-  private void compare(RowImage image, Pass pass) {
-    ChangeSet changes = pass.applying.changes();
-    boolean own = pass.applying.own();
-    if (!own) {
-      tx.keepDropped(image, changes.origin(), pass.applying.position());
-    }
-    if (rules.keep(Rule.USED_KEYS_ARE_SKIPPED) || !image.tombstone()) {
-      tx.keyUsed(image, own);
-    }
-    ReplicaRow row = tx.row(image);
-    MergeRules merging = image.edit().kind() == Edit.Kind.NONE ? null : pass.merging;
-    Patches.Resolved resolved = merging == null ? null : merging.resolve(row);
-    if (merging == null && pass.merging != null) {
-      pass.merging.unedited(row);
-    }
-    if (resolved == null || resolved.effect() != Patches.Effect.DROPPED) {
-      pass.effective.add(image);
-    }
-    if (resolved == null || resolved.effect() == Patches.Effect.AS_SENT) {
-      // What an older release resends is no write, so a resend of this node does not yield to it.
-      boolean overrides = !own && (changes.resendsYield() || !image.resent());
-      pass.ordered.add(image);
-      pass.steps.add(
-          step(
-              overrides ? resends.override(row, covered, pass.collisions) : row,
-              pass,
-              merging == null || !merging.hidesConflict(image, row),
-              true));
-    } else if (resolved.row() != null) {
-      pass.ordered.add(resolved.row().image());
-      if (own || resolved.effect() == Patches.Effect.MERGED) {
-        pass.steps.add(
-            step(
-                resolved.row(),
-                pass,
-                false,
-                resolved.effect() == Patches.Effect.MERGED && image.edit().claims()));
+    /** Finds out what an image makes of its row, and logs what loses. */
+    void resolve(RowImage image) {
+      boolean own = applying.own();
+      if (!own) {
+        tx.keepDropped(image, applying.changes().origin(), applying.position());
       }
+      if (rules.keep(Rule.USED_KEYS_ARE_SKIPPED) || !image.tombstone()) {
+        tx.keyUsed(image, own);
+      }
+      ReplicaRow found = tx.row(image);
+      KeyState.Race race = states.race(image, found);
+      ReplicaRow row = resends.override(found, race, applying, covered);
+      KeyState key = states.of(row, race);
+      Resolver.Checks checks = states.checks(row, key);
+      Resolution one = resolver.resolve(row.image(), key, checks);
+      if (checks != null && tx.merging().orElseThrow().mayCheckDifferently(row)) {
+        row.resend(); // other nodes may come to another result
+      }
+      if (merging != null) {
+        merging.resolved(row, one);
+      }
+      Effect effect = one.effect();
+      if (effect != Effect.DROPPED) {
+        effective.add(image);
+      }
+      RowImage result = one.result();
+      if (result != null) {
+        ordered.add(effect == Effect.AS_SENT ? image : result);
+        if (own || effect != Effect.DROPPED) {
+          boolean claims =
+              effect == Effect.AS_SENT || (effect == Effect.MERGED && image.edit().claims());
+          steps.add(step(effect == Effect.AS_SENT ? row : tx.row(result), claims));
+        }
+      }
+      for (int i = 0; i < one.losses().size(); i++) {
+        log(one.losses().get(i), one);
+      }
+    }
+
+    private void log(Conflict entry, Resolution one) {
+      WriterEntry replacer = one.key().race().replacer();
+      ChangeSet changes = applying.changes();
+      if (one.effect() == Effect.AS_SENT) {
+        if (entry.reason() != Reason.EQUAL
+            || !window.repeated().repeats(changes, one.sent(), applying.position())) {
+          tx.conflict(entry.onlyIfWrittenIn(window.forgotten(changes, one.sent())));
+        }
+        return;
+      }
+      // The origin has logged its row just before the write that replaced it, and the first entry
+      // here is that one. Of several change sets at one position, the last has all their writes.
+      MergeTarget target = tx.merging().orElseThrow();
+      if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
+        tx.conflict(entry);
+      } else if (replacer == null
+          || !target.keeps(MergeRule.DROPPED_IS_LOGGED_ONCE)
+          || !target.logUnlessTaken(
+              new Conflict(
+                  entry.losing(),
+                  entry.losingOrigin(),
+                  entry.winningOrigin(),
+                  replacer.position() - 1,
+                  entry.reason()))) {
+        target.replaceConflict(entry);
+      }
+    }
+
+    /** Settles the key unless it has newer writes. */
+    private Step step(ReplicaRow row, boolean claims) {
+      boolean own = applying.own();
+      OptionalLong newest = row.pending();
+      boolean pending =
+          newest.isPresent()
+              && (!own
+                  || (newest.getAsLong() > applying.changes().maxSeq()
+                      && rules.keep(Rule.SETTLE_BY_MAX_SEQ)));
+      if (newest.isPresent() && !pending) {
+        row.settle();
+      }
+      window.repeated().ordered(row.image());
+      boolean unchanged =
+          own && !pending && row.stored().filter(row.image()::sameContent).isPresent();
+      if (own && !pending) {
+        row.unskip();
+      }
+      return new Step(row, pending, own, unchanged, claims);
     }
   }
 
@@ -240,7 +296,7 @@ public final class RowRules {
           && rules.keep(Rule.ORPHANS_LEAVE)) {
         orphans.of(step.row(), step.own());
       } else if (image.edit().kind() == Edit.Kind.INSERT) {
-        orphans.logPassing(step.row(), step.own());
+        orphans.logPassing(step.row(), step.own(), Objects.requireNonNull(pass.merging).keys());
       }
     }
   }
@@ -248,74 +304,6 @@ public final class RowRules {
   /** The rows of the last change set that the circuit breaker counts. */
   List<Conflict> removed() {
     return removed;
-  }
-
-  /**
-   * Rules 1 and 2: settles the key, and keeps a stored row that loses without having been seen.
-   *
-   * @param replaces false for a merged row, whose conflicts are logged by value
-   */
-  private Step step(ReplicaRow row, Pass pass, boolean replaces, boolean claims) {
-    ChangeSet changes = pass.applying.changes();
-    boolean own = pass.applying.own();
-    Collisions collisions = pass.collisions;
-    RowImage image = row.image();
-    OptionalLong newest = row.pending();
-    boolean wasPending = newest.isPresent();
-    boolean pending = wasPending && !settles(changes, own, row, newest.getAsLong());
-    window.repeated().ordered(image);
-    if (replaces
-        && window.isUnseen(changes, image, rules)
-        && rules.keep(Rule.CONFLICTS_EVERYWHERE)) {
-      RowImage loser = ordered(row, wasPending);
-      if (loser != null && !loser.tombstone()) {
-        reason(image, loser).ifPresent(why -> collisions.overwritten(image, loser, why));
-      }
-    }
-    boolean unchanged = own && !pending && row.stored().filter(image::sameContent).isPresent();
-    if (own && !pending) {
-      row.unskip();
-    }
-    return new Step(row, pending, own, unchanged, claims);
-  }
-
-  /**
-   * Why a row loses against an image whose writer had not seen it: if its own was new, these are
-   * two different rows. A row that is only sent again, and is the same, takes nothing from anybody.
-   */
-  private static Optional<Reason> reason(RowImage winner, RowImage loser) {
-    if (winner.tombstone()) {
-      return Optional.of(Reason.DELETED);
-    }
-    if (winner.sameContent(loser)) {
-      return winner.resent() ? Optional.empty() : Optional.of(Reason.EQUAL);
-    }
-    return Optional.of(winner.inserted() ? Reason.INSERTED_TWICE : Reason.OVERWRITTEN);
-  }
-
-  private boolean settles(ChangeSet changes, boolean own, ReplicaRow row, long newest) {
-    boolean newer = newest > changes.maxSeq() && rules.keep(Rule.SETTLE_BY_MAX_SEQ);
-    if (!own || newer) {
-      return false;
-    }
-    row.settle();
-    return true;
-  }
-
-  /**
-   * What the order log has under the key, a tombstone or null for nothing. Null, too, when a local
-   * row is on top of it and this node never saw it: the others know it, and tell.
-   */
-  private @Nullable RowImage ordered(ReplicaRow row, boolean pending) {
-    Optional<RowImage> waits =
-        row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
-    if (waits.isPresent()) {
-      return waits.get();
-    }
-    return (pending
-            ? row.hidden().or(() -> tx.merging().flatMap(target -> target.ordered(row)))
-            : row.stored())
-        .orElse(null);
   }
 
   /** After the last record of a transaction: parked images whose obstacle is gone are stored. */

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +41,9 @@ final class UniqueRepair {
 
   /** Key hashes of the rows that had their unique values before this change set. */
   private final Set<Long> unmoved = new HashSet<>();
+
+  /** By key hash, rows as they were before this change set gave them that key. */
+  private final Map<Long, RowImage> rekeyed = new HashMap<>();
 
   private final List<Conflict> removed = new ArrayList<>();
 
@@ -79,9 +83,24 @@ final class UniqueRepair {
     }
   }
 
+  /** The row had another key, and these values, before this change set. */
+  void rekeyed(RowImage before) {
+    rekeyed.put(before.keyHash(), before);
+  }
+
+  private Stream<RowImage> replaced(RowImage row) {
+    RowImage before = rekeyed.get(row.keyHash());
+    return before == null ? earlier.replaced(row) : Stream.of(before);
+  }
+
+  /** The row is a copy of one that another node has given another key first. */
+  void doubled(RowImage row, RowImage first, boolean ordered) {
+    add(new Loss(row, first, List.of(row.keyOnly()), ordered));
+  }
+
   /** The row is not stored, because another one has its value. */
   void lost(RowImage row, RowImage winner) {
-    add(new Loss(row, winner, restorations(row, earlier.replaced(row)), true));
+    add(new Loss(row, winner, restorations(row, replaced(row)), true));
   }
 
   /**
@@ -107,7 +126,7 @@ final class UniqueRepair {
                                 new Loss(
                                     row,
                                     first,
-                                    restorations(row, earlier.replaced(row)),
+                                    restorations(row, replaced(row)),
                                     row.sameContent(sent))))
             .filter(it -> !it.restorations().isEmpty());
     loss.ifPresent(this::add);
@@ -178,10 +197,9 @@ final class UniqueRepair {
         }
         Stream<RowImage> versions =
             !pending
-                ? earlier.replaced(row)
+                ? replaced(row)
                 : Stream.concat(
-                    earlier.beforePending(row),
-                    applying.own() ? earlier.replaced(row) : Stream.empty());
+                    earlier.beforePending(row), applying.own() ? replaced(row) : Stream.empty());
         Loss loss = new Loss(row, restored, restorations(row, versions), !pending);
         if (loss.restorations().isEmpty() || !target.keeps(MergeRule.UNDO_FREES_VALUES)) {
           return false;

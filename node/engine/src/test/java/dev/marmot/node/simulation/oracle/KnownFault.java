@@ -3,8 +3,6 @@ package dev.marmot.node.simulation.oracle;
 import dev.marmot.node.simulation.oracle.Commit.Action;
 import dev.marmot.node.simulation.oracle.Finding.Kind;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -18,7 +16,8 @@ public enum KnownFault {
     @Override
     boolean explains(Finding finding, Round round) {
       return (finding.is(Kind.OVERWRITTEN_VALUE)
-              || (finding.is(Kind.WRONG_COUNTER) && round.hasPrimary()))
+              || (finding.is(Kind.WRONG_COUNTER)
+                  && (round.hasPrimary() || round.wasAlteredByTwo(finding.table()))))
           && round.writers(finding.row()).count() > 1
           && round
               .writers(finding.row())
@@ -56,16 +55,6 @@ public enum KnownFault {
                       it.actions().contains(Action.REBUILD)
                           && it.altered().equals(Optional.of(finding.table())));
     }
-  },
-
-  /** Two nodes give one row two different keys, and it stays under both. */
-  KEY_CHANGED_TWICE {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return Set.of("label", "link").contains(finding.table())
-          && finding.is(Kind.EXTRA_ROW, Kind.WRONG_VALUE)
-          && isPair(finding, round, Action.CHANGE_KEY);
-    }
   };
 
   /** Begins the name of each count of expected failures. */
@@ -80,13 +69,5 @@ public enum KnownFault {
   /** The name under which the rounds with such a finding are counted. */
   public String event(Kind kind) {
     return EVENT + this + ", " + kind;
-  }
-
-  /** Whether the concurrent pair of the finding's workload has done these things. */
-  private static boolean isPair(Finding finding, Round round, Action... actions) {
-    return round.pair(Workload.of(finding.table())).stream()
-        .flatMap(it -> it.actions().stream())
-        .collect(Collectors.toSet())
-        .equals(Set.of(actions));
   }
 }

@@ -8,8 +8,8 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -144,14 +144,28 @@ public final class Round {
   }
 
   /**
-   * Whether the manual allows this: the node was the only writer, or Marmot was stopped after or while the application wrote the row.
+   * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
+   * the application wrote the row, or two nodes altered the row's table.
    */
   boolean hasStatedCause(WholeUpdate update) {
     boolean anyRow = update.row().isEmpty();
     return primaries.contains(update.node())
         || of(update.node())
             .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
-        ;
+        || wasAlteredByTwo(update.table());
+  }
+
+  /** For an empty name, whether any table was. */
+  boolean wasAlteredByTwo(String table) {
+    return commits.stream()
+        .filter(
+            it -> it.altered().filter(name -> table.isEmpty() || name.equals(table)).isPresent())
+        .collect(
+            Collectors.groupingBy(
+                Commit::altered, Collectors.mapping(Commit::node, Collectors.toSet())))
+        .values()
+        .stream()
+        .anyMatch(nodes -> nodes.size() > 1);
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */

@@ -35,6 +35,7 @@ final class PairTrial {
   enum Outcome {
     SERIAL_ORDER,
     ONE_WRITE_UNDONE,
+    ONE_COLUMN_UNDONE,
     NEW_REFERENCE_CLEARED,
     KEY_CHANGED_CONCURRENTLY,
     FORMER_VALUE_GONE
@@ -181,6 +182,7 @@ final class PairTrial {
     old.retainAll(tokens(onlyOne));
     old.retainAll(tokens(onlyTwo));
     assertThat(tokens(result)).as("old rows that no statement deletes").containsAll(old);
+    assertThat(tokens(result)).as("no row is there twice").hasSameSizeAs(result);
     assertThat(Shop.read(cluster.file(1), "PRAGMA integrity_check")).containsExactly(List.of("ok"));
     assertThat(entries.stream().map(it -> List.of(it.losing().keyHash(), it.losing().values())))
         .as("each loss is logged once")
@@ -202,19 +204,24 @@ final class PairTrial {
     if (result.equals(after(plain, one, two)) || result.equals(after(plain, two, one))) {
       return Outcome.SERIAL_ORDER;
     }
+    assertThat(entries).as("the loss is logged").isNotEmpty();
+    if (result.equals(onlyOne) || result.equals(onlyTwo)) {
+      return Outcome.ONE_WRITE_UNDONE;
+    }
     List<List<String>> before = rows(plain);
     if (changesKeyOfWrittenRow(before, onlyOne, onlyTwo)
         || changesKeyOfWrittenRow(before, onlyTwo, onlyOne)) {
       return Outcome.KEY_CHANGED_CONCURRENTLY;
     }
-    assertThat(entries).as("the loss is logged").isNotEmpty();
-    if (result.equals(onlyOne) || result.equals(onlyTwo)) {
-      return Outcome.ONE_WRITE_UNDONE;
-    }
     if (warned) {
       return Outcome.FORMER_VALUE_GONE;
     }
     for (List<String> order : List.of(List.of(one, two), List.of(two, one))) {
+      for (String column : List.of(", u=\\d", "id=\\d+, ")) {
+        if (result.equals(after(plain, order.get(0), order.get(1).replaceFirst(column, "")))) {
+          return Outcome.ONE_COLUMN_UNDONE;
+        }
+      }
       String cleared = order.get(1).replaceFirst("/\\*up\\*/'\\d+'", "NULL");
       if (result.equals(after(plain, order.get(0), cleared))) {
         return Outcome.NEW_REFERENCE_CLEARED;
@@ -296,7 +303,7 @@ final class PairTrial {
     }
     String change =
         switch (choice) {
-          case 4 -> "id=" + ++serial;
+          case 4 -> "id=" + newKey() + (random.nextInt(4) == 0 ? ", u=" + random.nextInt(5) : "");
           case 5, 6 -> "up=" + parent(plain, table);
           case 7, 8 -> any(List.of("u=" + random.nextInt(5), "flag=" + random.nextInt(2)));
           case 9 -> "v=" + ++serial;
@@ -315,12 +322,12 @@ final class PairTrial {
   private String insert(Connection file, String table) throws SQLException {
     return "INSERT INTO %s(id, token, up, u, flag) VALUES(%d, %d, /*up*/%s, %d, %d)"
         .formatted(
-            table,
-            random.nextInt(4) == 0 ? 1 + random.nextInt(2) : ++serial,
-            ++serial,
-            parent(file, table),
-            random.nextInt(5),
-            random.nextInt(2));
+            table, newKey(), ++serial, parent(file, table), random.nextInt(5), random.nextInt(2));
+  }
+
+  /** Often one that the other node takes, too. */
+  private int newKey() {
+    return random.nextInt(3) == 0 ? 1 + random.nextInt(3) : ++serial;
   }
 
   private String parent(Connection file, String table) throws SQLException {

@@ -1,0 +1,202 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.KeyState.Local;
+import dev.marmot.node.replication.apply.KeyState.Race;
+import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.ApplyTransaction.Parked;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.SqliteValue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the {@link KeyState} of the rows of one change set, before any of them is written. A row
+ * without a race is not read. Confined to that change set.
+ */
+record KeyStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
+  private ChangeSet changes() {
+    return applying.changes();
+  }
+
+  private MergeTarget target() {
+    return tx.merging().orElseThrow();
+  }
+
+  /**
+   * @param sent in the columns of its origin
+   */
+  Race race(RowImage sent, ReplicaRow row) {
+    if (!sent.over() && !window.hasUnseen(changes())) {
+      return Race.NONE;
+    }
+    boolean unseen = window.isUnseen(changes(), sent, rules);
+    WriterEntry other = window.lastWriter(sent.keyHash(), changes().origin(), changes().file());
+    int writer = other == null ? 0 : other.origin();
+    boolean overwrites = unseen && rules.keep(Rule.CONFLICTS_EVERYWHERE);
+    Edit.Kind kind = sent.edit().kind();
+    if (kind == Edit.Kind.NONE) {
+      return new Race(false, overwrites, writer, null);
+    }
+    WriterEntry replacer = replacer(sent);
+    // A displaced row leaves no trace in the window.
+    boolean concurrent =
+        (sent.over() || kind == Edit.Kind.PATCH_KEEPING_UNIQUE || unseen || replacer != null)
+            && (replacer != null
+                || !sent.edit().isPatch()
+                || row.pending().isPresent()
+                || isReadable(row))
+            && (target().keeps(MergeRule.ALWAYS_PATCH)
+                || !sent.edit().isPatch()
+                || !wroteLast(sent));
+    return new Race(
+        concurrent, overwrites && !isLogged(sent, row), writer, concurrent ? replacer : null);
+  }
+
+  private @Nullable WriterEntry replacer(RowImage sent) {
+    WriterEntry replacer =
+        (sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT)
+            ? null
+            : window.unseenReplacer(
+                sent.keyHash(), changes().base(), changes().origin(), changes().file());
+    return replacer != null
+            && target()
+                .keeps(
+                    replacer.sort() == WriterEntry.Sort.DELETED
+                        ? MergeRule.DELETE_WINS
+                        : MergeRule.SAME_ROW_ONLY)
+        ? replacer
+        : null;
+  }
+
+  /** Not if the table is missing here, or the stored row is too large to be read. */
+  private static boolean isReadable(ReplicaRow row) {
+    return row.held().isPresent()
+        || (row.hasTable()
+            && row.stored()
+                .filter(stored -> stored.values().isEmpty() && !row.image().values().isEmpty())
+                .isEmpty());
+  }
+
+  private boolean wroteLast(RowImage sent) {
+    WriterEntry last = window.lastWriter(sent.keyHash());
+    return last != null && last.origin() == changes().origin();
+  }
+
+  /** The origin's patches have logged the other write if they have set every column since. */
+  private boolean isLogged(RowImage sent, ReplicaRow row) {
+    return target().keeps(MergeRule.LOOK_PAST_PATCHES)
+        ? window.hasPatchedAll(sent.keyHash(), changes().origin(), changes().file())
+            && sent.shape().columns().containsAll(row.image().shape().columns())
+            && target().keeps(MergeRule.OVERWRITTEN_IS_LOGGED_ONCE)
+        : wroteLast(sent);
+  }
+
+  KeyState of(ReplicaRow row, Race race) {
+    OptionalLong newest = row.pending();
+    boolean stays =
+        newest.isPresent() && !(applying.own() && newest.getAsLong() <= changes().maxSeq());
+    Local local = stays ? local(row, race) : null;
+    if (race.concurrent() || race.overwrites()) {
+      return new KeyState(race, ordered(row, newest.isPresent(), race).orElse(null), local);
+    }
+    return local == null ? KeyState.UNCONTENDED : new KeyState(race, null, local);
+  }
+
+  private Optional<RowImage> ordered(ReplicaRow row, boolean pending, Race race) {
+    Optional<RowImage> kept = row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
+    Optional<MergeTarget> merging = tx.merging();
+    if (kept.isPresent() || merging.isEmpty()) {
+      return kept.map(it -> tx.row(it).image().content()).or(pending ? row::hidden : row::stored);
+    }
+    if (pending) {
+      boolean merges = Resolver.isMerged(row.image(), race);
+      return target().ordered(row).or(() -> merges ? estimate(row) : Optional.empty());
+    }
+    // Under a key that was cancelled, this file has the node's own patch already.
+    boolean unknown =
+        race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : applying.own());
+    return unknown ? Optional.empty() : Optional.of(row.stored().orElse(row.image().keyOnly()));
+  }
+
+  /**
+   * The ordered row as far as its counters are known. In other columns the pending writes are going
+   * to replace its values, and the patch's former values keep it from logging a conflict with them.
+   */
+  private Optional<RowImage> estimate(ReplicaRow row) {
+    if (!target().isUntouched(row) || !target().keeps(MergeRule.ORDERED_COUNTERS_ARE_KNOWN)) {
+      return Optional.empty();
+    }
+    RowImage patch = row.image();
+    return target()
+        .withoutIncrements(row)
+        .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
+        .map(
+            it -> {
+              List<SqliteValue> values = new ArrayList<>(it.values());
+              patch.edit().former().stream()
+                  .filter(former -> !former.counter())
+                  .forEach(former -> values.set(former.column(), former.value()));
+              return it.with(values);
+            });
+  }
+
+  /** Null where the table does not merge. */
+  private @Nullable Local local(ReplicaRow row, Race race) {
+    RowImage sent = row.image();
+    if (sent.edit().kind() == Edit.Kind.NONE
+        && (applying.own() || tx.merging().filter(it -> it.merges(sent.table())).isEmpty())) {
+      return null;
+    }
+    return Local.of(
+        target(),
+        row,
+        target().seen(row).or(() -> race.concurrent() ? Optional.empty() : taught(row)));
+  }
+
+  /** A patch that is not concurrent tells what its origin had, and so what this node had, too. */
+  private Optional<RowImage> taught(ReplicaRow row) {
+    RowImage sent = row.image();
+    boolean teaches =
+        !applying.own()
+            && sent.edit().hasBeforeImage()
+            && !sent.tombstone()
+            && target().keeps(MergeRule.PATCHES_TEACH)
+            && target().isUntouched(row);
+    // A claim may restore a displaced row, under whose key a local insert would be another row.
+    return teaches
+            && !(sent.edit().claims()
+                && target().mayInsert(row, false)
+                && target().keeps(MergeRule.CLAIMS_TEACH_NO_INSERT))
+        ? Optional.of(RowPatches.before(sent))
+        : Optional.empty();
+  }
+
+  /** Null if the row is not merged, or cannot violate a CHECK by that. */
+  Resolver.@Nullable Checks checks(ReplicaRow row, KeyState key) {
+    if (key.ordered() == null
+        || !Resolver.isMerged(row.image(), key.race())
+        || !changes().undoable()
+        || !target().keeps(MergeRule.SUMS_ARE_CHECKED)) {
+      return null;
+    }
+    return target()
+        .groups(row)
+        .filter(it -> !it.counters().isEmpty())
+        .map(
+            groups -> new Resolver.Checks(groups, merged -> target().violatesCheck(tx.row(merged))))
+        .orElse(null);
+  }
+}
