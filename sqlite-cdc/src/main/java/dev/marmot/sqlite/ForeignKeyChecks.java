@@ -16,6 +16,9 @@ public interface ForeignKeyChecks {
   /** Whether one of them leads to the image's table. */
   boolean isReferenced(RowImage parent);
 
+  /** The same for other columns than its primary key. */
+  boolean isReferencedByValue(RowImage parent);
+
   /** The stored rows that reference one of these removed rows; a tombstone serves for its key. */
   default List<Orphan> childrenOf(List<RowImage> parents) {
     return childrenOf(parents, parent -> false);
@@ -37,7 +40,10 @@ public interface ForeignKeyChecks {
    */
   List<RowImage> arrivingChildrenOf(List<RowImage> parents);
 
-  /** The references of a stored row to primary keys that do not exist. */
+  /**
+   * The references of a stored row to primary keys that do not exist, and to UNIQUE values that
+   * pending writes have removed.
+   */
   default List<Orphan> missingParentsOf(RowImage child) {
     return missingParentsOf(child, parent -> false);
   }
@@ -69,15 +75,21 @@ public interface ForeignKeyChecks {
    * @param parent has at least its key
    * @param places of the reference in the child's key followed by its values; in the order of the
    *     parent's key
-   * @param toPrimaryKey whether the reference holds that key
+   * @param parentPlaces the same in the parent
    * @param replacement NULLs or the defaults; empty if the reference cannot be cleared
    */
   record Orphan(
       RowImage child,
       RowImage parent,
       List<Integer> places,
-      boolean toPrimaryKey,
+      List<Integer> parentPlaces,
       boolean cascadesUpdates,
       Remedy remedy,
-      List<SqliteValue> replacement) {}
+      List<SqliteValue> replacement) {
+    /** Whether the reference holds the parent's key. */
+    public boolean toPrimaryKey() {
+      int keys = parent.key().size();
+      return parentPlaces.size() == keys && parentPlaces.get(keys - 1) == keys - 1;
+    }
+  }
 }

@@ -106,6 +106,8 @@ public enum MergeRule {
   INSTALL_UNDOES_MOVES,
   /** A new child would be deleted where its parent's key is changed under ON UPDATE CASCADE. */
   CHILDREN_FOLLOW_NEW_KEYS,
+  /** A new child would stay an orphan where the UNIQUE column that it references is changed. */
+  CHILDREN_FOLLOW_NEW_VALUES,
   /** An old row would be removed because another row has got the key that it was given. */
   LOST_KEYS_RETURN,
   /** The same where it has no before-image, and would count as an update of the other row. */

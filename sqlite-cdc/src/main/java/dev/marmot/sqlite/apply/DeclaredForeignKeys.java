@@ -3,6 +3,8 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.schema.ForeignKey;
+import dev.marmot.sqlite.schema.ForeignKey.Column;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -15,7 +17,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,10 +57,6 @@ final class DeclaredForeignKeys implements AutoCloseable {
     }
   }
 
-  private record Column(String from, String to, boolean notNull, String fallback) {}
-
-  private record Head(String child, long id, String parent, String onDelete, String onUpdate) {}
-
   private DeclaredForeignKeys(Connection connection, TableSet<TableWriter> tables) {
     this.connection = connection;
     this.tables = tables;
@@ -67,40 +64,22 @@ final class DeclaredForeignKeys implements AutoCloseable {
 
   static DeclaredForeignKeys read(Connection connection, TableSet<TableWriter> tables)
       throws SQLException {
-    Map<Head, List<Column>> all = new LinkedHashMap<>();
-    try (Query query =
-        new Query(
-            connection,
-            """
-            SELECT t.name, f.id, f."table", f.on_delete, f."from",
-              coalesce(f."to",(SELECT name FROM pragma_table_info(f."table",'main') WHERE pk=f.seq+1),''),
-              c."notnull", ifnull(c.dflt_value,'NULL'), f.on_update
-            FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name,'main') AS f, pragma_table_xinfo(t.name,'main') AS c
-            WHERE t.type='table' AND t.rootpage>0 AND c.name=f."from" COLLATE NOCASE ORDER BY t.name, f.id
-            """)) {
-      query.forEach(
-          row ->
-              all.computeIfAbsent(
-                      new Head(row.text(0), row.number(1), row.text(2), row.text(3), row.text(8)),
-                      head -> new ArrayList<>())
-                  .add(new Column(row.text(4), row.text(5), row.number(6) != 0, row.text(7))));
-    }
     Map<String, TableSchema> byName = new HashMap<>();
     tables.schema().tables().values().forEach(table -> byName.put(Sql.fold(table.name()), table));
     DeclaredForeignKeys keys = new DeclaredForeignKeys(connection, tables);
-    all.forEach(
-        (head, columns) -> {
-          TableSchema child = byName.get(Sql.fold(head.child()));
-          TableSchema parent = byName.get(Sql.fold(head.parent()));
-          if (child != null && parent != null) {
-            keys.add(child, parent, head, columns);
-          }
-        });
+    for (ForeignKey key : ForeignKey.all(connection)) {
+      TableSchema child = byName.get(key.child());
+      TableSchema parent = byName.get(key.parent());
+      if (child != null && parent != null) {
+        keys.add(child, parent, key);
+      }
+    }
     return keys;
   }
 
   /** A foreign key with a generated or missing column is left alone. */
-  private void add(TableSchema child, TableSchema parent, Head head, List<Column> columns) {
+  private void add(TableSchema child, TableSchema parent, ForeignKey declared) {
+    List<Column> columns = new ArrayList<>(declared.columns());
     columns.sort(Comparator.comparing(column -> place(parent, column.to())));
     List<Integer> from = columns.stream().map(column -> place(child, column.from())).toList();
     List<Integer> to = columns.stream().map(column -> place(parent, column.to())).toList();
@@ -114,8 +93,8 @@ final class DeclaredForeignKeys implements AutoCloseable {
               from,
               parent,
               to,
-              head.onDelete(),
-              head.onUpdate().equals("CASCADE"),
+              declared.onDelete(),
+              declared.onUpdate().equals("CASCADE"),
               nullable,
               columns.stream().map(Column::fallback).toList());
       byChild.computeIfAbsent(child.name(), name -> new ArrayList<>()).add(key);

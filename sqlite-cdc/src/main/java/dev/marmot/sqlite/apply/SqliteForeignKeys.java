@@ -18,6 +18,7 @@ import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,11 +27,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Finds orphans in the write connection's file. Confined to one apply transaction. */
-record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements ForeignKeyChecks {
+/**
+ * Finds orphans in the write connection's file. Confined to one apply transaction.
+ *
+ * @param remembered the ordered rows under a table's pending keys that are only in memory
+ */
+record SqliteForeignKeys(
+    SqliteTransaction tx, RowContext in, Function<TableWriter, Collection<RowImage>> remembered)
+    implements ForeignKeyChecks {
   private static final String WHAT = "check foreign keys";
 
   private MergeState state() {
@@ -49,6 +59,11 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
   @Override
   public boolean isReferenced(RowImage parent) {
     return !keys().to(parent.table()).isEmpty();
+  }
+
+  @Override
+  public boolean isReferencedByValue(RowImage parent) {
+    return keys().to(parent.table()).stream().anyMatch(key -> !key.toPrimaryKey());
   }
 
   private boolean merges(DeclaredForeignKeys.Declared key) {
@@ -158,15 +173,38 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
     List<Orphan> found = new ArrayList<>();
     for (DeclaredForeignKeys.Declared key : keys().from(child.table())) {
       Optional<List<SqliteValue>> values =
-          key.toPrimaryKey() && merges(key) ? at(key.from(), child, key.child()) : Optional.empty();
+          merges(key) ? at(key.from(), child, key.child()) : Optional.empty();
       if (values.isPresent()) {
-        RowImage parent = in.open().get(WHAT, () -> parent(key, values.get()));
-        if (in.open().get(WHAT, () -> isGone(key, values.get(), parent, replaced))) {
-          found.add(in.open().get(WHAT, () -> orphan(key, child, parent)));
-        }
+        in.open()
+            .run(
+                WHAT,
+                () -> {
+                  RowImage parent =
+                      key.toPrimaryKey()
+                          ? parent(key, values.get())
+                          : pendingParent(key, values.get());
+                  if (parent != null && isGone(key, values.get(), parent, replaced)) {
+                    found.add(orphan(key, child, parent));
+                  }
+                });
       }
     }
     return found;
+  }
+
+  /** The ordered row from which this node's pending writes have taken these UNIQUE values. */
+  private @Nullable RowImage pendingParent(
+      DeclaredForeignKeys.Declared key, List<SqliteValue> values) throws SQLException {
+    if (keys().hasParent(key, values)) {
+      return null;
+    }
+    TableWriter table = Objects.requireNonNull(in.side().tables().named(key.parent().name()));
+    return Stream.concat(
+            in.kept().hidden().of(key.parent().name()).values().stream(),
+            remembered.apply(table).stream())
+        .filter(row -> at(key.to(), row, key.parent()).filter(values::equals).isPresent())
+        .findFirst()
+        .orElse(null);
   }
 
   private boolean isGone(
@@ -219,7 +257,7 @@ record SqliteForeignKeys(SqliteTransaction tx, RowContext in) implements Foreign
       }
     }
     return new Orphan(
-        child, parent, key.from(), key.toPrimaryKey(), key.cascadesUpdates(), remedy, replacement);
+        child, parent, key.from(), key.to(), key.cascadesUpdates(), remedy, replacement);
   }
 
   private List<SqliteValue> defaults(DeclaredForeignKeys.Declared key) throws SQLException {

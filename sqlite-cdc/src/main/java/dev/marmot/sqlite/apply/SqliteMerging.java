@@ -57,7 +57,7 @@ final class SqliteMerging implements MergeTarget {
     this.state = in.side().merging();
     this.applied = applied;
     this.covered = applied;
-    this.foreignKeys = new SqliteForeignKeys(tx, in);
+    this.foreignKeys = new SqliteForeignKeys(tx, in, table -> remembered(table).rows().values());
   }
 
   @Override
@@ -399,9 +399,7 @@ final class SqliteMerging implements MergeTarget {
     if (!(row instanceof TableRow stored) || !merges(row.image().table()) || !hasPendingKeys()) {
       return List.of();
     }
-    Remembered all =
-        remembered.computeIfAbsent(
-            stored.table().schema().name(), name -> remember(stored.table()));
+    Remembered all = remembered(stored.table());
     List<RowImage> colliders = new ArrayList<>();
     for (RowKey other : all.values().candidates(row.image())) {
       RowImage there = Objects.requireNonNull(all.rows().get(other));
@@ -416,6 +414,10 @@ final class SqliteMerging implements MergeTarget {
       }
     }
     return colliders;
+  }
+
+  private Remembered remembered(TableWriter table) {
+    return remembered.computeIfAbsent(table.schema().name(), name -> remember(table));
   }
 
   private Remembered remember(TableWriter table) {

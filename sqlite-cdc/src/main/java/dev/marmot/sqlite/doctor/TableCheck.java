@@ -3,13 +3,14 @@ package dev.marmot.sqlite.doctor;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.keys.KeyChecks;
 import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
+import dev.marmot.sqlite.schema.ForeignKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -136,13 +137,8 @@ final class TableCheck {
   }
 
   private boolean isReferenced(TableSchema table) throws SQLException {
-    try (Query query =
-        new Query(
-            connection,
-            "SELECT 1 FROM main.sqlite_schema AS t, pragma_foreign_key_list(t.name,'main') AS f"
-                + " WHERE t.type='table' AND t.rootpage>0 AND f.\"table\"=?1 COLLATE NOCASE LIMIT 1")) {
-      return query.bind(1, table.name()).number(0) == 1;
-    }
+    return ForeignKey.all(connection).stream()
+        .anyMatch(it -> it.parent().equals(Sql.fold(table.name())));
   }
 
   private void countedKey(String subject, boolean declared) throws SQLException {
@@ -173,13 +169,12 @@ final class TableCheck {
    */
   private boolean countsUp(TableSchema table) throws SQLException {
     String key = table.key().get(0).name();
-    String sql =
-        ("SELECT NOT EXISTS(SELECT 1 FROM pragma_foreign_key_list(?1,'main') WHERE \"from\"=?2)"
-                + " AND NOT EXISTS(SELECT 1 FROM main.%s WHERE %s=%d)")
+    String last =
+        "SELECT 1 FROM main.%s WHERE %s=%d"
             .formatted(Sql.quote(table.name()), Sql.quote(key), Long.MAX_VALUE);
-    try (Query query = new Query(connection, sql)) {
-      return query.bind(1, table.name()).bind(2, key).number(1) != 0;
-    }
+    return ForeignKey.of(connection, table.name()).stream()
+            .noneMatch(it -> it.from().contains(Sql.fold(key)))
+        && Statements.number(connection, last) == 0;
   }
 
   /** Where all nodes begin with them they are no trouble, but a change of them is not sent. */

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
+import dev.marmot.sqlite.schema.ForeignKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -50,18 +50,9 @@ public record ColumnTies(
       Pattern.compile("(?<django>.*)content_type_id|(?<name>.+)_type");
 
   public static ColumnTies read(Connection connection, TableSchema table) throws SQLException {
-    Map<Long, Set<String>> foreignKeys = new TreeMap<>();
-    try (Query query =
-        new Query(connection, "SELECT id,\"from\" FROM pragma_foreign_key_list(?1,'main')")) {
-      query
-          .bind(1, table.name())
-          .forEach(
-              row ->
-                  foreignKeys
-                      .computeIfAbsent(row.number(0), id -> new HashSet<>())
-                      .add(Sql.fold(row.text(1))));
-    }
-    List<Set<String>> tied = new ArrayList<>(foreignKeys.values());
+    List<Set<String>> foreignKeys =
+        ForeignKey.of(connection, table.name()).stream().map(it -> Set.copyOf(it.from())).toList();
+    List<Set<String>> tied = new ArrayList<>(foreignKeys);
     List<Set<String>> checks = checks(TableText.parse(text(connection, table)));
     tied.addAll(checks);
     DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
@@ -76,7 +67,7 @@ public record ColumnTies(
             .flatMap(index -> index.columns().stream())
             .map(Sql::fold)
             .collect(Collectors.toSet()),
-        foreignKeys.values().stream().flatMap(Set::stream).collect(Collectors.toSet()),
+        foreignKeys.stream().flatMap(Set::stream).collect(Collectors.toSet()),
         columns.stream().filter(declared::isInteger).collect(Collectors.toSet()));
   }
 

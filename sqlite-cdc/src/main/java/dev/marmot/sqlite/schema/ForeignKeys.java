@@ -3,8 +3,6 @@ package dev.marmot.sqlite.schema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.schema.TableSchema.Reference;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,7 +13,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -44,42 +41,22 @@ public final class ForeignKeys {
 
   private ForeignKeys() {}
 
-  static ForeignKeys read(Connection connection, Catalog catalog) throws SQLException {
+  static ForeignKeys read(Connection connection) throws SQLException {
     ForeignKeys keys = new ForeignKeys();
-    try (PreparedStatement query =
-        connection.prepareStatement(
-            """
-            SELECT f."from", f."table", ifnull(f."to",
-              (SELECT name FROM pragma_table_info(f."table",'main') WHERE pk=f.seq+1)),
-              (SELECT type FROM pragma_table_xinfo(?1,'main')
-                WHERE name=f."from" COLLATE NOCASE)
-            FROM pragma_foreign_key_list(?1,'main') AS f\
-            """)) {
-      for (String table : catalog.userTables()) {
-        if (!catalog.virtual(table)) {
-          keys.read(query, table);
-        }
-      }
+    for (ForeignKey key : ForeignKey.all(connection)) {
+      key.columns().stream().filter(it -> !it.to().isEmpty()).forEach(it -> keys.add(key, it));
     }
     return keys;
   }
 
-  private void read(PreparedStatement query, String table) throws SQLException {
-    query.setString(1, table);
-    try (ResultSet rows = query.executeQuery()) {
-      while (rows.next()) {
-        String to = rows.getString(3);
-        if (to != null) { // otherwise the other table is not there
-          Column column = Column.of(table, rows.getString(1));
-          parents
-              .computeIfAbsent(column, unused -> new ArrayList<>())
-              .add(Column.of(rows.getString(2), to));
-          String type = Objects.requireNonNullElse(rows.getString(4), "").toUpperCase(Locale.ROOT);
-          if (!type.contains("INT") && NO_INTEGERS.matcher(type).find()) {
-            converting.add(column);
-          }
-        }
-      }
+  private void add(ForeignKey key, ForeignKey.Column declared) {
+    Column column = new Column(key.child(), declared.from());
+    parents
+        .computeIfAbsent(column, unused -> new ArrayList<>())
+        .add(new Column(key.parent(), declared.to()));
+    String type = declared.type().toUpperCase(Locale.ROOT);
+    if (!type.contains("INT") && NO_INTEGERS.matcher(type).find()) {
+      converting.add(column);
     }
   }
 
@@ -174,7 +151,7 @@ public final class ForeignKeys {
   public static List<LocalReference> local(Connection connection, DatabaseSchema schema)
       throws SQLException {
     Catalog catalog = Catalog.read(connection);
-    ForeignKeys keys = read(connection, catalog);
+    ForeignKeys keys = read(connection);
     List<LocalReference> found = new ArrayList<>();
     for (Column column : keys.parents.keySet()) {
       if (schema.table(column.table()).isEmpty()) {

@@ -98,7 +98,7 @@ public final class SchemaReader {
         refused.add(new RefusedTable(name, String.valueOf(e.getMessage())));
       }
     }
-    ForeignKeys.read(connection, catalog)
+    ForeignKeys.read(connection)
         .link(
             tables,
             Set.copyOf(Autoincrement.tables(connection)),

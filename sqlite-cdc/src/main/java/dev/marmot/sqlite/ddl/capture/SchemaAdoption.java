@@ -120,7 +120,7 @@ final class SchemaAdoption {
           connection,
           HookSql.logAllKeys(table.table()) + (spared ? " WHERE " + written.without() : ""));
     }
-    if (!spared && (unknown || captured > file.formerSeq())) {
+    if (unknown ? !spared : table.rows() != Rows.LOGGED && captured > file.formerSeq()) {
       // They may be on their way with values that the former state does not show.
       written.resend(connection, unknown ? file.newestSeq() : captured, !unknown && merging);
     }

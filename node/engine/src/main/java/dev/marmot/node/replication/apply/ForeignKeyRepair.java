@@ -104,6 +104,15 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** Call before another node's update gives the row other UNIQUE values. */
+  void changing(ReplicaRow row) {
+    if (enabled
+        && checks.isReferencedByValue(row.image())
+        && target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_VALUES)) {
+      row.stored().ifPresent(removed::add);
+    }
+  }
+
   /** Call before another node's row that {@linkplain RowImage#reusesKey reuses a key} is stored. */
   void reusing(ReplicaRow row) {
     RowImage image = row.image();
@@ -376,15 +385,30 @@ final class ForeignKeyRepair {
 
   /** Then nobody has deleted the parent, and its ON DELETE action is no reason to change a row. */
   private boolean hasNewKey(Orphan orphan) {
-    return orphan.toPrimaryKey() && successor(orphan.parent().keyOnly()).isPresent();
+    return orphan.toPrimaryKey()
+        ? successor(orphan.parent().keyOnly()).isPresent()
+        : newValues(orphan).isPresent();
+  }
+
+  /** What the parent has now in the referenced UNIQUE columns. */
+  private Optional<List<SqliteValue>> newValues(Orphan orphan) {
+    return tx.row(orphan.parent())
+        .stored()
+        .filter(
+            it ->
+                !reused.contains(it.keyHash())
+                    && it.values().size() == orphan.parent().values().size())
+        .map(it -> Stream.concat(it.key().stream(), it.values().stream()).toList())
+        .map(all -> orphan.parentPlaces().stream().map(all::get).toList());
   }
 
   /** The key that the parent has now, if the child is to follow it. */
   private Optional<List<SqliteValue>> newKey(Orphan orphan) {
-    if (!orphan.cascadesUpdates()
-        || !orphan.toPrimaryKey()
-        || !target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_KEYS)) {
+    if (!orphan.cascadesUpdates() || !target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_KEYS)) {
       return Optional.empty();
+    }
+    if (!orphan.toPrimaryKey()) {
+      return newValues(orphan);
     }
     Optional<RowImage> parent = Optional.of(orphan.parent());
     for (int i = 0; i < MOST_SURVIVORS && parent.isPresent(); i++) {

@@ -117,6 +117,11 @@ final class MergeRules {
       repair.removing(tx.row(result), applying.own());
     } else if (applying.own() && before != null && sent.edit().claims()) {
       unique.merged(before, tx.row(result));
+    } else if (!applying.own()
+        && !result.tombstone()
+        && sent.edit().claims()
+        && !sent.edit().replaces()) {
+      repair.changing(row);
     }
     if (sent.reusesKey() && !applying.own() && (local == null || !local.inserts())) {
       repair.reusing(row);

@@ -43,11 +43,17 @@ public enum KnownFault {
     }
   },
 
-  /** Until its triggers are back, a rebuilt table takes other nodes' keys. */
+  /**
+   * Until its triggers are back, a rebuilt table takes other nodes' keys, and gives the key of a
+   * deleted row to a new one. Concurrent writes of the deleted row then reach the new one.
+   */
   REBUILT_TABLE_LEAVES_ITS_BLOCK {
     @Override
     boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.CHANGED_KEY)
+      return (finding.is(Kind.CHANGED_KEY)
+              || (finding.is(
+                      Kind.WRONG_VALUE, Kind.WRONG_COUNTER, Kind.MISSING_ROW, Kind.REMOVED_ROW)
+                  && round.reusesKey(finding.table(), finding.row())))
           && round.did(Action.INSERT, finding.row())
           && round.commits.stream()
               .anyMatch(

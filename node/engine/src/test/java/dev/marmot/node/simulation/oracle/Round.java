@@ -8,6 +8,8 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -145,13 +147,18 @@ public final class Round {
 
   /**
    * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
-   * the application wrote the row, or two nodes altered the row's table.
+   * the application wrote the row or altered its table, or two nodes altered the row's table.
    */
   boolean hasStatedCause(WholeUpdate update) {
     boolean anyRow = update.row().isEmpty();
     return primaries.contains(update.node())
         || of(update.node())
-            .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
+            .anyMatch(
+                it ->
+                    interrupted.contains(it)
+                        && (anyRow
+                            || it.names(update.row())
+                            || it.altered().equals(Optional.of(update.table()))))
         || wasAlteredByTwo(update.table());
   }
 
@@ -174,6 +181,12 @@ public final class Round {
         .filter(it -> row.isEmpty() || it.names(row))
         .mapToInt(Commit::node)
         .distinct();
+  }
+
+  /** Whether a new row has got the key of one with which the round began. */
+  boolean reusesKey(String table, String row) {
+    return before.rows(table).keySet().stream()
+        .anyMatch(it -> !it.equals(row) && Objects.equals(keys.get(it), keys.get(row)));
   }
 
   boolean did(Action action, String row) {

@@ -44,6 +44,10 @@ final class PairTrial {
   private final Random random;
   private final Map<String, Integer> events;
   private final boolean textKeys;
+
+  /** The column that children reference. */
+  private final String referenced;
+
   private final String schema;
   private final MergingCluster cluster;
   private final List<String> trace = new ArrayList<>();
@@ -54,6 +58,7 @@ final class PairTrial {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.events = events;
     textKeys = random.nextBoolean();
+    referenced = random.nextInt(4) == 0 ? "code" : "id";
     schema = schema();
     cluster =
         new MergingCluster(
@@ -73,12 +78,13 @@ final class PairTrial {
       sql.append(
           """
           CREATE TABLE %s(id %s PRIMARY KEY NOT NULL, token INT, up %s, u INT, flag INT, v INT,
-            n INT NOT NULL DEFAULT 1 CHECK(n >= 0), low INT DEFAULT 0, high INT DEFAULT 3, %s)%s;
+            n INT NOT NULL DEFAULT 1 CHECK(n >= 0), low INT DEFAULT 0, high INT DEFAULT 3, code %s, %s)%s;
           """
               .formatted(
                   table,
                   textKeys ? "TEXT" : "INTEGER",
                   first ? "INT" : reference(TABLES.get(TABLES.indexOf(table) - 1)),
+                  referenced.equals("code") ? (textKeys ? "TEXT" : "INT") + " UNIQUE" : "INT",
                   any(List.of("CHECK(low <= high)", "CHECK(low <= high), CHECK(n <= high)")),
                   textKeys && random.nextBoolean() ? " WITHOUT ROWID" : ""));
       for (String index : List.of("(u)", "(flag) WHERE flag", "(up, u)")) {
@@ -91,11 +97,12 @@ final class PairTrial {
   }
 
   private String reference(String parent) {
-    return "%s %s DEFAULT 1 REFERENCES %s ON DELETE %s ON UPDATE %s"
+    return "%s %s DEFAULT 1 REFERENCES %s(%s) ON DELETE %s ON UPDATE %s"
         .formatted(
             textKeys ? "TEXT" : "INT",
             any(List.of("", "NOT NULL")),
             parent,
+            referenced,
             any(ACTIONS),
             any(ACTIONS));
   }
@@ -123,11 +130,11 @@ final class PairTrial {
     for (int i = 1; i < TABLES.size(); i++) {
       Shop.execute(
           file,
-          "PRAGMA foreign_keys=OFF; DELETE FROM %s WHERE up NOT IN (SELECT id FROM %s); PRAGMA foreign_keys=ON"
-              .formatted(TABLES.get(i), TABLES.get(i - 1)));
+          "PRAGMA foreign_keys=OFF; DELETE FROM %s WHERE up NOT IN (SELECT %s FROM %s); PRAGMA foreign_keys=ON"
+              .formatted(TABLES.get(i), referenced, TABLES.get(i - 1)));
     }
     for (String table : TABLES) {
-      for (int i = 0; i < 20 && keys(file, table).size() < 3; i++) {
+      for (int i = 0; i < 20 && keys(file, table, "id").size() < 3; i++) {
         var unused = attempt(file, insert(file, table));
       }
     }
@@ -217,7 +224,7 @@ final class PairTrial {
       return Outcome.FORMER_VALUE_GONE;
     }
     for (List<String> order : List.of(List.of(one, two), List.of(two, one))) {
-      for (String column : List.of(", u=\\d", "id=\\d+, ")) {
+      for (String column : List.of(", u=\\d", "(id|code)=\\d+, ")) {
         if (result.equals(after(plain, order.get(0), order.get(1).replaceFirst(column, "")))) {
           return Outcome.ONE_COLUMN_UNDONE;
         }
@@ -296,14 +303,18 @@ final class PairTrial {
   }
 
   private String draw(Connection plain, String table) throws SQLException {
-    String where = " WHERE id=" + key(plain, table);
+    String where = " WHERE id=" + key(plain, table, "id");
     int choice = random.nextInt(12);
     if (choice < 4) {
       return choice < 2 ? "DELETE FROM " + table + where : insert(plain, table);
     }
     String change =
         switch (choice) {
-          case 4 -> "id=" + newKey() + (random.nextInt(4) == 0 ? ", u=" + random.nextInt(5) : "");
+          case 4 ->
+              (random.nextBoolean() ? referenced : "id")
+                  + "="
+                  + newKey()
+                  + (random.nextInt(4) == 0 ? ", u=" + random.nextInt(5) : "");
           case 5, 6 -> "up=" + parent(plain, table);
           case 7, 8 -> any(List.of("u=" + random.nextInt(5), "flag=" + random.nextInt(2)));
           case 9 -> "v=" + ++serial;
@@ -320,9 +331,15 @@ final class PairTrial {
   }
 
   private String insert(Connection file, String table) throws SQLException {
-    return "INSERT INTO %s(id, token, up, u, flag) VALUES(%d, %d, /*up*/%s, %d, %d)"
+    return "INSERT INTO %s(id, token, up, u, flag, code) VALUES(%d, %d, /*up*/%s, %d, %d, %d)"
         .formatted(
-            table, newKey(), ++serial, parent(file, table), random.nextInt(5), random.nextInt(2));
+            table,
+            newKey(),
+            ++serial,
+            parent(file, table),
+            random.nextInt(5),
+            random.nextInt(2),
+            newKey());
   }
 
   /** Often one that the other node takes, too. */
@@ -332,16 +349,19 @@ final class PairTrial {
 
   private String parent(Connection file, String table) throws SQLException {
     int level = TABLES.indexOf(table);
-    return level == 0 ? "'" + random.nextInt(2) + "'" : key(file, TABLES.get(level - 1));
+    return level == 0
+        ? "'" + random.nextInt(2) + "'"
+        : key(file, TABLES.get(level - 1), referenced);
   }
 
-  private String key(Connection file, String table) throws SQLException {
-    List<String> keys = keys(file, table);
+  private String key(Connection file, String table, String column) throws SQLException {
+    List<String> keys = keys(file, table, column);
     return "'" + (keys.isEmpty() ? "0" : keys.get(random.nextInt(Math.min(3, keys.size())))) + "'";
   }
 
-  private static List<String> keys(Connection file, String table) throws SQLException {
-    return Shop.read(file, "SELECT id FROM " + table + " ORDER BY token DESC").stream()
+  private static List<String> keys(Connection file, String table, String column)
+      throws SQLException {
+    return Shop.read(file, "SELECT " + column + " FROM " + table + " ORDER BY token DESC").stream()
         .map(row -> row.get(0))
         .toList();
   }
