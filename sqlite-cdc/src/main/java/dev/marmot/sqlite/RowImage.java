@@ -230,13 +230,6 @@ public record RowImage(
         originRowid);
   }
 
-  /** The same with its {@link #originRowid}. */
-  public RowImage at(long rowid) {
-    return new RowImage(
-        shape, key, values, tombstone, over, keyHash, inserted, resent, movable, ownership, edit,
-        rowid);
-  }
-
   /** The key, where it is one integer. */
   public OptionalLong rowid() {
     return key.size() == 1 && key.get(0) instanceof SqliteValue.Int only

@@ -16,8 +16,11 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides between the images of one change set and the rows with which they collide on a secondary
@@ -50,6 +53,7 @@ final class Collisions {
   private final List<Conflict> removed = new ArrayList<>();
   private final List<RowImage> left = new ArrayList<>();
   private boolean displaced;
+  private @Nullable Map<Long, RowImage> claims;
 
   Collisions(
       ApplyTransaction tx,
@@ -216,9 +220,13 @@ final class Collisions {
   }
 
   private Optional<RowImage> claim(ReplicaRow row) {
-    return changes.rows().stream()
-        .filter(it -> it.keyHash() == row.image().keyHash() && it.edit().claims())
-        .findFirst();
+    if (claims == null) {
+      claims =
+          changes.rows().stream()
+              .filter(it -> it.edit().claims())
+              .collect(Collectors.toMap(RowImage::keyHash, it -> it, (first, again) -> first));
+    }
+    return Optional.ofNullable(claims.get(row.image().keyHash()));
   }
 
   /** Logs an image whose outcome is {@link Outcome#REJECTED}, and keeps the row that was there. */

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.KeyReference.NewKeys;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import java.util.ArrayList;
@@ -85,7 +84,7 @@ record Evictions(
 
   private void log(Moved eviction, boolean shown) {
     ReplicaRow row = tx.row(eviction.from());
-    WriterEntry writer = window.lastWriter(eviction.from().keyHash());
+
     (shown ? row.stored() : row.hidden())
         .filter(it -> !it.tombstone() && rules.keep(Rule.NEW_KEYS_ARE_TOLD))
         .ifPresent(
@@ -93,7 +92,7 @@ record Evictions(
                 tx.conflict(
                     new Conflict(
                         image.plain(),
-                        writer == null ? 0 : writer.origin(),
+                        window.originOf(eviction.from()),
                         applying.changes().origin(),
                         applying.position(),
                         Reason.RENUMBERED,

@@ -313,10 +313,7 @@ final class ForeignKeyRepair {
 
   /** Whether both were inserted lately, the child last, and Marmot has removed the parent. */
   private boolean isNewerThan(RowImage child, RowImage parent) {
-    long parentAt = window.insertedAt(parent.keyHash(), -1, 0, 0);
-    return contested.contains(parent.keyHash())
-        && parentAt >= 0
-        && window.insertedAt(child.keyHash(), -1, 0, 0) >= parentAt;
+    return contested.contains(parent.keyHash()) && window.insertedInOrder(parent, child);
   }
 
   private static boolean hasReference(RowImage row, Orphan orphan) {
@@ -486,22 +483,12 @@ final class ForeignKeyRepair {
         : writer.position();
   }
 
-  /** The position of the row's last ordered write; -1 if that is too long ago. */
-  long orderedAt(RowImage row) {
-    WriterEntry writer = window.lastWriter(row.keyHash());
-    return writer == null ? -1 : writer.position();
-  }
-
-  /** The origin of that write; 0 if it is not known. */
-  int orderedBy(RowImage row) {
-    WriterEntry writer = window.lastWriter(row.keyHash());
-    return writer == null ? 0 : writer.origin();
-  }
-
-  /** The same, unless this node's application has written the row since. */
+  /** The node whose application has written the row last; 0 if it is not known. */
   int writer(RowImage image) {
     ReplicaRow row = tx.row(image);
-    return row.pending().isPresent() && !target.isRepair(row) ? cause.self() : orderedBy(image);
+    return row.pending().isPresent() && !target.isRepair(row)
+        ? cause.self()
+        : window.originOf(image);
   }
 
   /** The child's parent has returned to this key. */

@@ -68,7 +68,7 @@ final class MergeRules {
                 || (applying.own() && changes.rows().stream().anyMatch(RowImage::over))
                 || target.hasPendingKeys()
                 || !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT));
-    this.unique = new UniqueRepair(applying, repairs, earlier, repair);
+    this.unique = new UniqueRepair(applying, window, repairs, earlier, repair);
     this.rebase = new PendingRebase(tx, target, self, repair);
     this.keys = new KeyChanges(applying, self, window, repairs, unique, repair);
   }

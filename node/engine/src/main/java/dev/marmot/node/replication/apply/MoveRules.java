@@ -8,7 +8,6 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.ReplicaRow;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.RowRefusedException;
@@ -78,12 +77,12 @@ final class MoveRules {
   /** Somebody may have seen the old key, which is that of another row now. */
   private void tell(Moved row, ChangeSet changes, long position) {
     RowImage from = row.from();
-    WriterEntry writer = window.lastWriter(from.keyHash());
+
     tx.conflict(
         new Conflict(
             new RowImage(from.shape(), from.key(), from.values(), false, false, from.keyHash()),
             changes.origin(),
-            writer == null ? 0 : writer.origin(),
+            window.originOf(from),
             position,
             Reason.RENUMBERED,
             Optional.of(row.to().keyOnly())));
@@ -108,8 +107,7 @@ final class MoveRules {
   /** What the order log has under a key that is not pending any more. */
   void comeBack(RowImage image) {
     ReplicaRow row = tx.row(image);
-    WriterEntry writer = window.lastWriter(image.keyHash());
-    int origin = writer == null ? 0 : writer.origin();
+    int origin = window.originOf(image);
     try {
       if (row.colliders().isEmpty() && !KeptRowRules.awaitsParent(row, rules)) {
         RowWrites.store(row, origin);

@@ -8,7 +8,6 @@ import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -140,22 +139,17 @@ final class Orphans {
     if (arriving == null) {
       arriving = changes.rows().stream().map(RowImage::keyHash).collect(Collectors.toSet());
     }
-    return !arriving.contains(child.image().keyHash()) && writer(child) != changes.origin();
-  }
-
-  private int writer(ReplicaRow row) {
-    WriterEntry writer = window.lastWriter(row.image().keyHash());
-    return writer == null ? 0 : writer.origin();
+    return !arriving.contains(child.image().keyHash())
+        && window.originOf(child.image()) != changes.origin();
   }
 
   private int loser(ReplicaRow child) {
-    return child.pending().isPresent() ? self : writer(child);
+    return child.pending().isPresent() ? self : window.originOf(child.image());
   }
 
   /** Whether the child was inserted with the earlier parent, or after it. */
   private boolean isNew(ReplicaRow child, ReplicaRow parent, MergeTarget target) {
-    long parentAt = window.insertedAt(parent.image().keyHash(), -1, 0, 0);
-    return (parentAt >= 0 && window.insertedAt(child.image().keyHash(), -1, 0, 0) >= parentAt)
+    return window.insertedInOrder(parent.image(), child.image())
         || (child.pending().isPresent() && target.inserts(child, false))
         || !target.keeps(MergeRule.OLD_CHILDREN_STAY);
   }

@@ -2,7 +2,6 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -49,7 +48,8 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
    * @param covered newest row of this file's change log that the transaction has applied
    * @return the row to go on with
    */
-  ReplicaRow override(ReplicaRow row, KeyState.Race race, Applying applying, long covered) {
+  ReplicaRow override(
+      ReplicaRow row, KeyState.Race race, Applying applying, long covered, Collisions collisions) {
     ChangeSet changes = applying.changes();
     RowImage sent = row.image();
     // What an older release resends is no write, so a resend of this node does not yield to it.
@@ -69,10 +69,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
     } else if (local.isPresent()
         && !(image.edit().hasBeforeImage() && local.get().sameContent(RowPatches.before(image)))) {
       Reason reason = image.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
-      Conflict entry =
-          new Conflict(local.get().plain(), self, changes.origin(), applying.position(), reason);
-      tx.merging()
-          .ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
+      collisions.lost(local.get(), self, reason);
     }
     return winner;
   }

@@ -206,7 +206,7 @@ public final class RowRules {
       }
       ReplicaRow found = tx.row(image);
       KeyState.Race race = states.race(image, found);
-      ReplicaRow row = resends.override(found, race, applying, covered);
+      ReplicaRow row = resends.override(found, race, applying, covered, collisions);
       KeyState key = states.of(row, race);
       Resolver.Checks checks = states.checks(row, key);
       Resolution one = resolver.resolve(row.image(), key, checks);

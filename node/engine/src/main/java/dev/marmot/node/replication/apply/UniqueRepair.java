@@ -33,6 +33,7 @@ final class UniqueRepair {
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final Applying applying;
+  private final WriterWindow window;
   private final Repairs repairs;
   private final EarlierVersions earlier;
   private final ForeignKeyRepair references;
@@ -57,10 +58,15 @@ final class UniqueRepair {
       RowImage row, RowImage winner, List<RowImage> restorations, boolean ordered) {}
 
   UniqueRepair(
-      Applying applying, Repairs repairs, EarlierVersions earlier, ForeignKeyRepair references) {
+      Applying applying,
+      WriterWindow window,
+      Repairs repairs,
+      EarlierVersions earlier,
+      ForeignKeyRepair references) {
     this.tx = repairs.tx();
     this.target = repairs.target();
     this.applying = applying;
+    this.window = window;
     this.repairs = repairs;
     this.earlier = earlier;
     this.references = references;
@@ -139,7 +145,7 @@ final class UniqueRepair {
             row.parkedColliders().stream().map(parked -> tx.row(parked.image()).image()),
             row.hiddenColliders().stream().filter(it -> !target.isRepair(tx.row(it))))
         .filter(waits.negate())
-        .min(Comparator.comparingLong(references::orderedAt));
+        .min(Comparator.comparingLong(window::positionOf));
   }
 
   private List<RowImage> restorations(RowImage row, Stream<RowImage> versions) {
@@ -243,7 +249,7 @@ final class UniqueRepair {
 
   private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {
     int loser = loss.ordered() ? applying.changes().origin() : references.writer(loss.row());
-    int winner = references.orderedBy(loss.winner());
+    int winner = window.originOf(loss.winner());
     Conflict entry =
         new Conflict(
             image, loser, winner == loser ? 0 : winner, applying.position(), reason, survivor);

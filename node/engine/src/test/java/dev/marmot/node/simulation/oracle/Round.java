@@ -147,18 +147,16 @@ public final class Round {
 
   /**
    * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
-   * the application wrote the row or altered its table, or two nodes altered the row's table.
+   * the application wrote the row, it was restarted around a migration of the row's table, or two
+   * nodes altered the row's table.
    */
   boolean hasStatedCause(WholeUpdate update) {
     boolean anyRow = update.row().isEmpty();
     return primaries.contains(update.node())
         || of(update.node())
-            .anyMatch(
-                it ->
-                    interrupted.contains(it)
-                        && (anyRow
-                            || it.names(update.row())
-                            || it.altered().equals(Optional.of(update.table()))))
+            .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
+        || (restarted.contains(update.node())
+            && of(update.node()).anyMatch(it -> it.altered().equals(Optional.of(update.table()))))
         || wasAlteredByTwo(update.table());
   }
 
