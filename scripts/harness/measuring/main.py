@@ -64,7 +64,9 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
                       help=f"schema: leave out one of {', '.join(schema.CHANGES)}")
     made.add_argument("--against", type=existing_file, metavar="JAR",
-                      help=f"merging; schema ({', '.join(schema.COMPARED)}): run this build too, and print the ratios")
+                      help=f"modes; merging; schema ({', '.join(schema.COMPARED)}): run this build too")
+    made.add_argument("--postgres", action="store_true",
+                      help="modes: run PostgreSQL's logical replication too (needs Debian's package postgresql)")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,
@@ -78,8 +80,8 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)
     options.what = options.what or [speed]
-    if options.against and (not {schema, merging} & set(options.what) or options.rounds < 1):
-        made.error("--against needs the measurement schema or merging, and at least one round")
+    if options.against and (not {schema, merging, modes} & set(options.what) or options.rounds < 1):
+        made.error("--against needs the measurement modes, schema or merging, and at least one round")
     if modes in options.what and (min(options.rounds, options.rows) < 1 or options.commits < 3):
         made.error("modes needs at least one round, one row and three commits")
     if merging in options.what and not options.against:
