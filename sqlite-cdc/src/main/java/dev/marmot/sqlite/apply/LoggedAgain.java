@@ -48,13 +48,13 @@ final class LoggedAgain {
   private String mark(Row row) throws SQLException {
     TableWriter merged = row.merged();
     if (merged == null) {
-      return HookSql.MARK;
+      return HookSql.OWN_MARK;
     }
     boolean deleted = merged.find(row.key()) == null;
     if (repairs.contains(merged.rowKey(row.key()))) {
       return deleted ? HookSql.REPAIR_DELETE_MARK : HookSql.REPAIR_MARK;
     }
-    return deleted ? HookSql.DELETE_MARK : HookSql.MARK;
+    return deleted ? HookSql.DELETE_MARK : HookSql.OWN_MARK;
   }
 
   LoggedAgain(SchemaTracker<?> tracker) {

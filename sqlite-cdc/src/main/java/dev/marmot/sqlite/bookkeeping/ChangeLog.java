@@ -220,7 +220,7 @@ public final class ChangeLog implements AutoCloseable {
   private static String copying(Connection connection, String table, String rows)
       throws SQLException {
     return "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %4$s,%2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
-        .formatted(keyColumns(connection), table, rows, HookSql.MARK);
+        .formatted(keyColumns(connection), table, rows, HookSql.OWN_MARK);
   }
 
   /** Whether a part of the key is too large to be kept, and so was read as NULL. */
@@ -261,6 +261,8 @@ public final class ChangeLog implements AutoCloseable {
   public enum Effect {
     WRITTEN,
     DELETED,
+    /** Marmot has logged the key, whose row may have been written or deleted. */
+    UNKNOWN,
     /** Marmot has written it, to resolve a conflict. */
     REPAIRED,
     /** Marmot has deleted it, to resolve a conflict. */
@@ -280,9 +282,10 @@ public final class ChangeLog implements AutoCloseable {
     if (mark >= HookSql.DELETED * 3 / 2) {
       return Effect.REMOVED;
     }
-    return cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2
-        ? Effect.DELETED
-        : Effect.WRITTEN;
+    if (cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2) {
+      return Effect.DELETED;
+    }
+    return mark > Integer.MAX_VALUE ? Effect.UNKNOWN : Effect.WRITTEN;
   }
 
   /** Of a row that names no table, its {@link IncrementSql#signature} if it has increments. */

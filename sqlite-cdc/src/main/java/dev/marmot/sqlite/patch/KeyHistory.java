@@ -393,6 +393,12 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
+  /** Whether the row is known to have been there, and not deleted, up to this change log row. */
+  boolean existedAt(long seq) {
+    RowImage row = at(seq);
+    return row != null && !row.tombstone() && !reinsertsAfter(seq);
+  }
+
   /** Whether an INSERT or REPLACE follows this change log row. */
   boolean insertedAfter(long seq) {
     return insert > seq;

@@ -216,7 +216,10 @@ final class PendingVersions {
     List<SqliteValue> key =
         gone.isUpdated() ? updatedAt(view, gone.table(), gone.newest() - 1) : List.of();
     KeyHistory there = key.isEmpty() ? null : keys.get(gone.table().keyHash(key));
-    return there == null || there.keyHash() == gone.keyHash() || there.insertedAfter(gone.newest())
+    return there == null
+            || there.keyHash() == gone.keyHash()
+            || there.insertedAfter(gone.newest())
+            || there.existedAt(gone.newest() - 2)
         ? List.of()
         : key;
   }

@@ -132,7 +132,7 @@ final class DifferingKeys implements AutoCloseable {
         new Query(
             connection,
             "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,iif(chosen,-tbl-%4$d,tbl),%1$s FROM %2$s"
-                .formatted(columns, TABLE, HookSql.MARK, HookSql.NUMBERED))) {
+                .formatted(columns, TABLE, HookSql.OWN_MARK, HookSql.NUMBERED))) {
       StandbyTrigger.bypass(connection, insert::update);
     }
   }

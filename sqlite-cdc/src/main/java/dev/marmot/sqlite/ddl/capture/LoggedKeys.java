@@ -58,7 +58,8 @@ record LoggedKeys(TableSchema table, long after) {
         new Query(
             connection,
             "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %5$s,%2$s,%1$s%3$s AND seq<=%4$d GROUP BY %1$s ORDER BY min(seq)"
-                .formatted(ChangeLog.keyColumns(connection), cause, where(), upTo, HookSql.MARK))) {
+                .formatted(
+                    ChangeLog.keyColumns(connection), cause, where(), upTo, HookSql.OWN_MARK))) {
       StandbyTrigger.bypass(connection, insert::update);
     }
   }
