@@ -108,6 +108,8 @@ public enum MergeRule {
   CHILDREN_FOLLOW_NEW_KEYS,
   /** A new child would stay an orphan where the UNIQUE column that it references is changed. */
   CHILDREN_FOLLOW_NEW_VALUES,
+  /** The children of a row whose UNIQUE value is undone would pass to the row that has it. */
+  CHILDREN_FOLLOW_UNDO,
   /** An old row would be removed because another row has got the key that it was given. */
   LOST_KEYS_RETURN,
   /** The same where it has no before-image, and would count as an update of the other row. */

@@ -213,8 +213,7 @@ record SqliteForeignKeys(
       RowImage parent,
       Predicate<RowImage> replaced)
       throws SQLException {
-    return (key.toPrimaryKey() && replaced.test(parent))
-        || (!keys().hasParent(key, values) && !isKept(parent));
+    return replaced.test(parent) || (!keys().hasParent(key, values) && !isKept(parent));
   }
 
   private boolean isKept(RowImage parent) {

@@ -51,7 +51,6 @@ final class KeyHistory {
   private long oldest;
   private long newest;
   private boolean deleted;
-  private boolean updated;
 
   /** The newest change set whose version was forgotten; it may still be on its way. */
   private long forgottenUpTo;
@@ -68,6 +67,7 @@ final class KeyHistory {
   private long reinsert;
   private long resend;
   private long write;
+  private long update;
 
   /** Only of a row whose before-image was not known from the start. */
   private @Nullable Increments increments;
@@ -144,9 +144,9 @@ final class KeyHistory {
     return deleted;
   }
 
-  /** Whether the newest write is an application's UPDATE. */
-  boolean isUpdated() {
-    return updated;
+  /** The change log row of the newest write, if that is an application's UPDATE; otherwise 0. */
+  long updatedAt() {
+    return update;
   }
 
   /** The next change log row of the key. */
@@ -166,7 +166,9 @@ final class KeyHistory {
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
     }
-    updated = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate();
+    if (effect != ChangeLog.Effect.UNKNOWN) {
+      update = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate() ? seq : 0;
+    }
     oldest = oldest == 0 ? seq : oldest;
     newest = seq;
   }
@@ -179,11 +181,11 @@ final class KeyHistory {
   /**
    * Call after {@link #logged}.
    *
-   * @param update null if it is not known what the write has added to the counters
+   * @param added null if it is not known what the write has added to the counters
    */
-  void added(Increments.@Nullable Update update) {
-    if (increments != null && update != null && updated) {
-      increments.add(update);
+  void added(Increments.@Nullable Update added) {
+    if (increments != null && added != null && update == newest) {
+      increments.add(added);
     } else if (increments != null) {
       increments.forgetUpTo(newest);
     }
@@ -317,7 +319,7 @@ final class KeyHistory {
   }
 
   private void forgetWrites() {
-    updated = false;
+    update = 0;
     deleted = false;
     insert = 0;
     reinsert = 0;

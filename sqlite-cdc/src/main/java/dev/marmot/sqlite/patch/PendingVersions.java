@@ -213,13 +213,13 @@ final class PendingVersions {
    * has been inserted there since. The trigger logs the new key just before the old one.
    */
   List<SqliteValue> newKey(LogView view, KeyHistory gone) throws SQLException {
-    List<SqliteValue> key =
-        gone.isUpdated() ? updatedAt(view, gone.table(), gone.newest() - 1) : List.of();
+    long seq = gone.updatedAt();
+    List<SqliteValue> key = seq > 0 ? updatedAt(view, gone.table(), seq - 1) : List.of();
     KeyHistory there = key.isEmpty() ? null : keys.get(gone.table().keyHash(key));
     return there == null
             || there.keyHash() == gone.keyHash()
-            || there.insertedAfter(gone.newest())
-            || there.existedAt(gone.newest() - 2)
+            || there.insertedAfter(seq)
+            || there.existedAt(seq - 2)
         ? List.of()
         : key;
   }
@@ -228,9 +228,7 @@ final class PendingVersions {
   List<SqliteValue> formerKey(LogView view, KeyHistory row) throws SQLException {
     List<SqliteValue> key = updatedAt(view, row.table(), row.oldest() + 1);
     KeyHistory there = key.isEmpty() ? null : keys.get(row.table().keyHash(key));
-    return there != null && there.newest() == row.oldest() + 1 && there.isUpdated()
-        ? key
-        : List.of();
+    return there != null && there.updatedAt() == row.oldest() + 1 ? key : List.of();
   }
 
   /** The key in one row of the log; empty unless that is an update in this table. */

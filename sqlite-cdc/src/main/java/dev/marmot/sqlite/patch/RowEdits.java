@@ -78,7 +78,7 @@ public final class RowEdits {
       if (history != null
           && row.tombstone()
           && edited.edit().kind() != Edit.Kind.NONE
-          && history.isUpdated()) {
+          && history.updatedAt() > afterSeq) {
         Edit edit = new Edit(edited.edit().kind(), List.of(), versions.newKey(view, history));
         edited = edited.edited(edit, edited.over());
       }

@@ -491,12 +491,33 @@ final class ForeignKeyRepair {
         : window.originOf(image);
   }
 
-  /** The child's parent has returned to this key. */
-  void follow(Orphan orphan, List<SqliteValue> key) {
+  /**
+   * The row has lost these UNIQUE values, and the children that its writer gave them go with it.
+   */
+  void undone(RowImage lost) {
+    if (!checks.any()
+        || !checks.isReferencedByValue(lost)
+        || !target.keeps(MergeRule.CHILDREN_FOLLOW_UNDO)) {
+      return;
+    }
+    for (Orphan orphan : checks.childrenOf(List.of(lost), parent -> true)) {
+      if (!orphan.toPrimaryKey() && writer(orphan.child()) == cause.origin()) {
+        newValues(orphan).ifPresent(values -> follow(orphan, values));
+      }
+    }
+  }
+
+  /** The child's parent has returned to these values. */
+  void follow(Orphan orphan, List<SqliteValue> values) {
     tx.row(orphan.child())
         .stored()
-        .filter(child -> hasReference(child, orphan) && !repoint(child, orphan.places(), key))
-        .ifPresent(child -> target.notUndone(log(orphan, child)));
+        .filter(child -> hasReference(child, orphan) && !repoint(child, orphan.places(), values))
+        .ifPresent(child -> keep(orphan));
+  }
+
+  /** The child stays with another row than its own. */
+  void keep(Orphan orphan) {
+    target.notUndone(log(orphan, orphan.child()));
   }
 
   /** Gives a reference other values; false if a constraint refuses them. */

@@ -198,11 +198,26 @@ final class KeyChanges {
   /** Whether the child of a replaced row goes with that row to its former key. */
   boolean takesAlong(Orphan child) {
     Return parent = returns.get(child.parent().keyHash());
-    return parent != null && child.toPrimaryKey() && parent.children().add(child);
+    return parent != null
+        && !late.contains(parent.row().keyHash())
+        && child.toPrimaryKey()
+        && parent.children().add(child);
   }
 
-  /** Call after the rows are written, and before {@link UniqueRepair#run}. */
-  void removeDoubles() {
+  /**
+   * Call after the rows are written, and before {@link UniqueRepair#run}, which does the writes.
+   */
+  void undo() {
+    for (Return one : target.isCopy() ? List.<Return>of() : returns.values()) {
+      ReplicaRow there = tx.row(one.row());
+      if (there.stored().isPresent() || there.parked().isPresent()) {
+        one.children().forEach(references::keep);
+        one.children().clear();
+        target.notUndone(one.entry());
+      } else if (!late.contains(one.row().keyHash())) {
+        unique.returns(there.image());
+      }
+    }
     for (RowImage key : target.isCopy() ? Set.<RowImage>of() : doubled.keySet()) {
       boolean ordered = formerKeys.containsKey(key.keyHash());
       RowImage first = Objects.requireNonNull(doubled.get(key));
@@ -214,20 +229,10 @@ final class KeyChanges {
     }
   }
 
-  /** Gives each row that has lost its new key the former one. */
-  void restore() {
-    for (Return one : target.isCopy() ? List.<Return>of() : returns.values()) {
-      ReplicaRow there = tx.row(one.row());
-      if (late.contains(one.row().keyHash())) {
-        continue; // an application has deleted the row, or it is under another key
-      }
-      boolean free = there.stored().isEmpty() && there.parked().isEmpty();
-      if (free && repairs.write(one.row())) {
-        references.revealed(one.row());
-        one.children().forEach(child -> references.follow(child, one.row().key()));
-      } else {
-        target.notUndone(one.entry());
-      }
-    }
+  /** Call after that. */
+  void moveChildren() {
+    returns
+        .values()
+        .forEach(one -> one.children().forEach(child -> references.follow(child, one.row().key())));
   }
 }

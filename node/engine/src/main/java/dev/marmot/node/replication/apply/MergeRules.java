@@ -235,9 +235,9 @@ final class MergeRules {
    * @return the old rows that were removed, because a write could not be undone
    */
   List<Conflict> finish(List<RowImage> displaced) {
-    keys.removeDoubles();
+    keys.undo();
     unique.run();
-    keys.restore();
+    keys.moveChildren();
     displaced.forEach(repair::displaced);
     for (Resolution one : resolved) {
       Local local = one.key().local();

@@ -39,6 +39,7 @@ final class UniqueRepair {
   private final ForeignKeyRepair references;
   private final Deque<Loss> undecided = new ArrayDeque<>();
   private final Set<Long> lost = new HashSet<>();
+  private final Set<Long> doubles = new HashSet<>();
 
   /** Key hashes of the rows that had their unique values before this change set. */
   private final Set<Long> unmoved = new HashSet<>();
@@ -99,8 +100,15 @@ final class UniqueRepair {
     return before == null ? earlier.replaced(row) : Stream.of(before);
   }
 
+  /** The row is to be stored again, under a key that is free. */
+  void returns(RowImage row) {
+    repairs.send(tx.row(row), row.keyOnly());
+    add(new Loss(row, row, List.of(), true));
+  }
+
   /** The row is a copy of one that another node has given another key first. */
   void doubled(RowImage row, RowImage first, boolean ordered) {
+    doubles.add(row.keyHash());
     add(new Loss(row, first, List.of(row.keyOnly()), ordered));
   }
 
@@ -224,6 +232,7 @@ final class UniqueRepair {
     }
     if (!row.sameContent(loss.row())) {
       var unused = log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
+      references.undone(loss.row());
     }
     references.written(row);
   }
@@ -237,7 +246,10 @@ final class UniqueRepair {
             isNew ? row.edited(Edit.INSERT, false) : row,
             Reason.DISPLACED,
             Optional.of(loss.winner())
-                .filter(winner -> target.foreignKeys().passChildren(row, winner))
+                .filter(
+                    winner ->
+                        doubles.contains(row.keyHash())
+                            || target.foreignKeys().passChildren(row, winner))
                 .map(RowImage::keyOnly));
     repairs.delete(row);
     references.displaced(row);

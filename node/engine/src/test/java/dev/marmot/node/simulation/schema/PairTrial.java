@@ -36,6 +36,8 @@ final class PairTrial {
     SERIAL_ORDER,
     ONE_WRITE_UNDONE,
     ONE_COLUMN_UNDONE,
+    KEY_AND_OTHER_WRITE_UNDONE,
+    REFERENTIAL_ACTION_STAYS,
     NEW_REFERENCE_CLEARED,
     KEY_CHANGED_CONCURRENTLY,
     FORMER_VALUE_GONE
@@ -229,10 +231,21 @@ final class PairTrial {
           return Outcome.ONE_COLUMN_UNDONE;
         }
       }
+      if (result.equals(after(plain, order.get(0).replaceFirst("SET id=\\d+, ", "SET ")))) {
+        return Outcome.KEY_AND_OTHER_WRITE_UNDONE;
+      }
       String cleared = order.get(1).replaceFirst("/\\*up\\*/'\\d+'", "NULL");
       if (result.equals(after(plain, order.get(0), cleared))) {
         return Outcome.NEW_REFERENCE_CLEARED;
       }
+    }
+    // An undone change of a referenced column leaves what ON UPDATE SET NULL or DEFAULT has done.
+    if ((one + two).matches(".*SET (id|code)=.*")
+        && schema.contains("ON UPDATE SET")
+        && result.stream()
+            .allMatch(
+                row -> onlyOne.contains(row) || onlyTwo.contains(row) || before.contains(row))) {
+      return Outcome.REFERENTIAL_ACTION_STAYS;
     }
     throw new AssertionError("an outcome that the manual does not have");
   }
