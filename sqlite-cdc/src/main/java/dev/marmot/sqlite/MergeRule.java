@@ -102,6 +102,8 @@ public enum MergeRule {
    * The row would stay an orphan where its node has no before-image, and so cannot undo the move.
    */
   WHOLE_MOVES_ARE_CHECKED,
+  /** The same where it learns the before-image later, and so sends the move as a patch. */
+  TAUGHT_MOVES_ARE_CHECKED,
   /** The row would stay an orphan where a snapshot brings the move. */
   INSTALL_UNDOES_MOVES,
   /** A new child would be deleted where its parent's key is changed under ON UPDATE CASCADE. */
@@ -132,6 +134,8 @@ public enum MergeRule {
   ORPHANS_ARE_LOGGED_ONCE,
   /** A lagging node's repair would overwrite what an application has written since. */
   REPAIRS_YIELD,
+  /** The same where it has lost the repair's before-image. */
+  WHOLE_REPAIRS_ARE_DROPPED,
   /** Its own file would show the repair in place of that write until the repair is ordered. */
   PENDING_REPAIRS_YIELD,
   /**

@@ -54,7 +54,7 @@ final class LoggedAgain {
     if (repairs.contains(merged.rowKey(row.key()))) {
       return deleted ? HookSql.REPAIR_DELETE_MARK : HookSql.REPAIR_MARK;
     }
-    return deleted ? HookSql.DELETE_MARK : HookSql.OWN_MARK;
+    return deleted ? HookSql.DELETE_MARK : HookSql.MARK;
   }
 
   LoggedAgain(SchemaTracker<?> tracker) {

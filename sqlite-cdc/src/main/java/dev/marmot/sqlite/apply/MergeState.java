@@ -146,7 +146,11 @@ public final class MergeState {
 
   /** Whether what is remembered of a pending row still holds. */
   boolean isValid(long keyHash) {
-    return !invalidates && !invalid.contains(keyHash);
+    return !invalidates && !isRenumbered(keyHash);
+  }
+
+  boolean isRenumbered(long keyHash) {
+    return invalid.contains(keyHash);
   }
 
   DeclaredForeignKeys foreignKeys() throws SQLException {

@@ -10,7 +10,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -254,7 +255,13 @@ final class SqliteMerging implements MergeTarget {
     return !hasLostLocalWrites(row)
         && keeps(MergeRule.CHANGED_KEYS_ARE_INSERTS)
         && recall(row, rows -> rows.formerKey(row.image()))
-            .filter(key -> tx.row(tx.under(row.image().keyOnly(), key)).stored().isEmpty())
+            .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
+            // This transaction may have deleted a row that was only updated here.
+            .filter(
+                former ->
+                    former.stored().isEmpty()
+                        && isUntouched(former)
+                        && former.pending().orElse(0) < Long.MAX_VALUE)
             .isPresent();
   }
 
@@ -273,28 +280,37 @@ final class SqliteMerging implements MergeTarget {
   }
 
   /**
-   * Whether any insert into the row's table is pending; the change log has no index for its keys.
+   * Whether any insert into the row's table is pending, since the change log has no index for its
+   * keys. Only a row that has just been renumbered is worth a search.
    */
   private boolean hasInserts(ReplicaRow row) {
     if (!(row instanceof TableRow stored)) {
       return true;
     }
+    long table = stored.table().schema().id();
+    OptionalLong key =
+        state.isRenumbered(row.image().keyHash()) ? row.image().rowid() : OptionalLong.empty();
     return stored.logged().isPresent()
-        && tablesWithInserts.computeIfAbsent(
-            stored.table().schema().id(),
-            table -> in.open().get("read the change log", () -> hasInserts(table)));
+        && tablesWithInserts.computeIfAbsent(table, any -> hasInserts(table, OptionalLong.empty()))
+        && (key.isEmpty() || hasInserts(table, key));
   }
 
   /** Until the commit, the log also has what this transaction writes. */
-  private boolean hasInserts(long table) throws SQLException {
-    try (Query query =
-        new Query(
-            in.side().connection(),
-            "SELECT 1 FROM main.__marmot_change_log WHERE seq>?1 AND seq<=?4 AND tbl<0 AND"
-                + " -tbl%?2=?3 LIMIT 1")) {
-      query.bind(1, covered).bind(2, HookSql.RESENT).bind(3, table).bind(4, in.side().newest());
-      return query.number(0) == 1;
-    }
+  private boolean hasInserts(long table, OptionalLong key) {
+    return in.open()
+        .get(
+            "read the change log",
+            () ->
+                Statements.number(
+                        in.side().connection(),
+                        "SELECT 1 FROM main.__marmot_change_log WHERE seq>%d AND seq<=%d AND tbl<0 AND -tbl%%%d=%d%s LIMIT 1"
+                            .formatted(
+                                covered,
+                                in.side().newest(),
+                                HookSql.RESENT,
+                                table,
+                                key.isEmpty() ? "" : " AND k0=" + key.getAsLong()))
+                    == 1);
   }
 
   @Override

@@ -220,7 +220,7 @@ public final class ChangeLog implements AutoCloseable {
   private static String copying(Connection connection, String table, String rows)
       throws SQLException {
     return "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %4$s,%2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
-        .formatted(keyColumns(connection), table, rows, HookSql.OWN_MARK);
+        .formatted(keyColumns(connection), table, rows, HookSql.MARK);
   }
 
   /** Whether a part of the key is too large to be kept, and so was read as NULL. */

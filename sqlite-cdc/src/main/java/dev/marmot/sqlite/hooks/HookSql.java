@@ -48,7 +48,10 @@ public final class HookSql {
   /** The expression for the {@code mark} of a new row of the change log. */
   public static final String MARK = "random()>>32";
 
-  /** The {@code mark} of a row that no trigger has written. Format 3 reads it like any other. */
+  /**
+   * The {@code mark} by which Marmot logs a key without a look at its row. Format 3 reads it like
+   * any other.
+   */
   public static final String OWN_MARK = "(random()>>34)+" + (3L << 30);
 
   /** Added to the {@code mark} of a delete. Marks are compared by their low 32 bits. */

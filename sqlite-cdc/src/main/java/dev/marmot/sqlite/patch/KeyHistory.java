@@ -173,6 +173,11 @@ final class KeyHistory {
     newest = seq;
   }
 
+  /** Whether the triggers that have logged its first write are still those of its table. */
+  boolean keptItsTriggers() {
+    return table.schema().id() == packedAs.schema().id();
+  }
+
   /** Keeps the increments of the writes after this change log row from now on. */
   void keepIncrementsAfter(long seq) {
     increments = new Increments(seq);

@@ -181,9 +181,16 @@ final class PendingVersions {
       untrackedUpTo = Math.max(untrackedUpTo, write.seq());
       return;
     }
+    boolean adds =
+        write.effect() != ChangeLog.Effect.UNKNOWN
+            || history.newest() == 0
+            || !history.keptItsTriggers();
     history.logged(write.seq(), write.cause(), write.effect());
     Increments.Update added = increments;
-    history.added(added != null && added.seq() == write.seq() && bytes < mostBytes ? added : null);
+    if (adds) {
+      history.added(
+          added != null && added.seq() == write.seq() && bytes < mostBytes ? added : null);
+    }
     bytes += history.bytes();
   }
 

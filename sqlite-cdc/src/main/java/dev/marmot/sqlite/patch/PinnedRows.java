@@ -37,6 +37,7 @@ final class PinnedRows implements PendingVersions.Source {
 
   /** The snapshot is this one from now on; it has everything that was applied. */
   void hold(SnapshotReader next, long itsCookie, long itsNewestSeq) {
+    leave();
     next.moved();
     reader = next;
     cookie = itsCookie;
@@ -53,7 +54,14 @@ final class PinnedRows implements PendingVersions.Source {
     identified = false;
   }
 
+  private void leave() {
+    if (reader != null && !identified) {
+      reader.forgetSchema();
+    }
+  }
+
   void release() {
+    leave();
     reader = null;
     applied = new AppliedRows();
   }

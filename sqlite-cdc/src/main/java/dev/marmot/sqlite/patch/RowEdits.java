@@ -73,7 +73,10 @@ public final class RowEdits {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
       } else if (allowed) {
         edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
-        edited = history != null && history.onlyRepairsAfter(afterSeq) ? repair(edited) : edited;
+        edited =
+            history != null && history.onlyRepairsAfter(afterSeq)
+                ? repair(edited, history)
+                : edited;
       }
       if (history != null
           && row.tombstone()
@@ -162,8 +165,12 @@ public final class RowEdits {
     return row.edited(Edit.INSERT, over);
   }
 
-  /** A whole row could not yield, so it travels as an update and is not marked. */
-  private static RowImage repair(RowImage row) {
+  /** A whole row could not yield. An empty patch makes this node check the ordered row again. */
+  private RowImage repair(RowImage row, KeyHistory history) {
+    if (row.edit().isWhole() && options.keeps(MergeRule.WHOLE_REPAIRS_ARE_DROPPED)) {
+      Edit nothing = history.table().groups(policy, options).diff(row.values(), row.values());
+      return row.edited(nothing, true).asRepair();
+    }
     return row.edit().isPatch() || row.edit().replaces() ? row.asRepair() : row;
   }
 

@@ -29,6 +29,7 @@ public final class SnapshotReader {
   private final IdentityHashMap<TrackedTable, RowReader> readers = new IdentityHashMap<>();
   private @Nullable LogView view;
   private @Nullable ReadAhead ahead;
+  private boolean outdated;
 
   /** The statements are closed with the connection. */
   public SnapshotReader(Connection connection) {
@@ -48,10 +49,11 @@ public final class SnapshotReader {
   LogView view(long cookie, @Nullable DatabaseSchema known, StoreOptions options)
       throws SQLException {
     LogView last = view;
-    if (last != null && last.schema().version() == cookie) {
+    if (last != null && last.schema().version() == cookie && !outdated) {
       return last;
     }
     view = null;
+    outdated = false;
     if (last != null) {
       last.log().close();
     }
@@ -97,5 +99,10 @@ public final class SnapshotReader {
   /** The connection has begun another snapshot. */
   void moved() {
     ahead = null;
+  }
+
+  /** Tables and columns may get other identities, although the schema keeps its cookie. */
+  void forgetSchema() {
+    outdated = true;
   }
 }

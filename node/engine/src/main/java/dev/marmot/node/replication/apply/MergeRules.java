@@ -38,6 +38,9 @@ final class MergeRules {
   private final KeyChanges keys;
   private final List<Resolution> resolved = new ArrayList<>();
 
+  /** The patches that have told the before-image of a pending row, and so whether it was moved. */
+  private final List<RowImage> taught = new ArrayList<>();
+
   /** By table, the columns outside the key that are in one group with a reference. */
   private final Map<String, List<Integer>> references = new HashMap<>();
 
@@ -122,6 +125,14 @@ final class MergeRules {
         && sent.edit().claims()
         && !sent.edit().replaces()) {
       repair.changing(row);
+    }
+    if (local != null
+        && local.seen() != null
+        && !applying.own()
+        && repair.watches(sent)
+        && target.seen(row).isEmpty()
+        && target.keeps(MergeRule.TAUGHT_MOVES_ARE_CHECKED)) {
+      taught.add(sent);
     }
     if (sent.reusesKey() && !applying.own() && (local == null || !local.inserts())) {
       repair.reusing(row);
@@ -260,6 +271,7 @@ final class MergeRules {
         repair.written(result);
       }
     }
+    taught.forEach(row -> tx.row(row).stored().ifPresent(repair::movedWhole));
     repair.run();
     return unique.removed();
   }

@@ -16,8 +16,7 @@ public enum KnownFault {
     @Override
     boolean explains(Finding finding, Round round) {
       return (finding.is(Kind.OVERWRITTEN_VALUE)
-              || (finding.is(Kind.WRONG_COUNTER)
-                  && (round.hasPrimary() || round.wasAlteredByTwo(finding.table()))))
+              || (finding.is(Kind.WRONG_COUNTER) && round.losesIncrements(finding.table())))
           && round.writers(finding.row()).count() > 1
           && round
               .writers(finding.row())

@@ -155,13 +155,24 @@ public final class Round {
     return primaries.contains(update.node())
         || of(update.node())
             .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
-        || (restarted.contains(update.node())
-            && of(update.node()).anyMatch(it -> it.altered().equals(Optional.of(update.table()))))
+        || migratedAroundRestart(update.node(), update.table())
         || wasAlteredByTwo(update.table());
   }
 
+  private boolean migratedAroundRestart(int node, String table) {
+    return restarted.contains(node)
+        && of(node).anyMatch(it -> it.altered().equals(Optional.of(table)));
+  }
+
+  /** Whether the manual allows that. */
+  boolean losesIncrements(String table) {
+    return hasPrimary()
+        || wasAlteredByTwo(table)
+        || restarted.stream().anyMatch(node -> migratedAroundRestart(node, table));
+  }
+
   /** For an empty name, whether any table was. */
-  boolean wasAlteredByTwo(String table) {
+  private boolean wasAlteredByTwo(String table) {
     return commits.stream()
         .filter(
             it -> it.altered().filter(name -> table.isEmpty() || name.equals(table)).isPresent())

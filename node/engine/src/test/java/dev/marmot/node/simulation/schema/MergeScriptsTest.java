@@ -138,6 +138,7 @@ final class MergeScriptsTest {
     switch (words[0]) {
       case "rest", "feed", "restored", "blocks", "format" -> cluster.rest();
       case "stall" -> cluster.logs.stall();
+      case "resume" -> cluster.logs.resume();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {
         cluster.rest();
