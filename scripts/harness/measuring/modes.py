@@ -129,7 +129,9 @@ def _loads(members: Sequence[Member], options: argparse.Namespace) -> Figures:
     figures = _percentiles("latency, one writer", _latencies(members, members[:1], options.commits))
     if nodes:
         figures["CPU time per commit and node, ms"] = 1000 * (_cpu_seconds(nodes) - cpu_before) / options.commits
-    writers = nodes if nodes and PRIMARY not in nodes[0].options else [Server(members[0].db, n) for n in (1, 2, 3)]
+    writers: Sequence[Member] = nodes
+    if not nodes or PRIMARY in nodes[0].options:
+        writers = [Server(members[0].db, number) for number in (1, 2, 3)]
     figures |= _percentiles("latency, three writers", _latencies(members, writers, options.commits))
     figures["inserts/s"] = _rows_per_second(members, _insert, range(options.rows))
     with _connect(members[0].db) as db:

@@ -66,16 +66,18 @@ public enum MergeRule {
   UNKNOWN_GOES_WHOLE,
   /** An update of a row that Marmot also resends would revive it after a concurrent delete. */
   RESEND_KEEPS_UPDATE,
-  /** A schema statement would make the pending updates of all other tables travel whole. */
+  /**
+   * A schema statement would make the pending updates of all tables that it compares travel whole.
+   */
   UNALTERED_TABLES_MERGE,
   /** The same for the updates of the altered table. */
   ALTERED_TABLES_MERGE,
-  /** After a statement that Marmot has missed, it would resend all small tables. */
-  UNALTERED_ROWS_ARE_NOT_RESENT,
-  /** Updates would travel whole after a start, until that statement is captured. */
-  PIN_AT_START,
-  /** The same if Marmot has missed the statement, and those updates would lose their increments. */
+  /** The same if Marmot has missed the statement. */
   WRITTEN_ROWS_ARE_NOT_RESENT,
+  /** It would then resend all small tables, and the next updates would travel whole. */
+  UNALTERED_ROWS_ARE_NOT_RESENT,
+  /** So would the updates between the start and the capture of that statement. */
+  PIN_AT_START,
   /** One renumbered row would make all pending updates of its node travel whole. */
   RENUMBERING_SPARES_OTHERS,
   /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */

@@ -98,9 +98,7 @@ public final class MergeState {
     covered = memory.state().newestOwnSeq();
     warnings.clear();
     invalidates = false;
-    if (newest.isEmpty()) {
-      rows.addUnknownRows();
-    } else if (images != null && images.isActive()) {
+    if (newest.isPresent() && images != null && images.isActive()) {
       images.scan(view(), newest.getAsLong());
     }
   }

@@ -158,6 +158,14 @@ public final class BeforeImages {
     pinned.holdUnidentified(first, cookie, first.newestSeq());
   }
 
+  /**
+   * Whether the read snapshot has to move on before the writes up to this change log row are
+   * applied.
+   */
+  public boolean pinIsBefore(long seq) throws SQLException {
+    return locked(() -> pinned.isBefore(seq));
+  }
+
   /** Call before the read snapshot ends without a successor. */
   public void pinEnds() {
     change(pinned::release);

@@ -60,6 +60,11 @@ final class PinnedRows implements PendingVersions.Source {
     }
   }
 
+  /** Whether the snapshot lacks this change log row. */
+  boolean isBefore(long seq) {
+    return reader != null && newestSeq < seq;
+  }
+
   void release() {
     leave();
     reader = null;
@@ -104,12 +109,11 @@ final class PinnedRows implements PendingVersions.Source {
     if (reader == null || pinned == null || applied.isUnknown(key.keyHash())) {
       return null;
     }
-    RowImage row = applied.get(key.keyHash());
-    if (row == null) {
-      row = reader.find(pinned, key, options.maxRowBytes());
-    } else if (!row.shape().equals(pinned.shape())) {
-      return null;
+    RowImage written = applied.get(key.keyHash());
+    if (written != null) {
+      return written.shape().equals(table.shape()) ? written : table.fitted(written);
     }
+    RowImage row = reader.find(pinned, key, options.maxRowBytes());
     return row == null || pinned == table ? row : table.fitted(row);
   }
 }

@@ -166,6 +166,9 @@ record StoreSides(
   Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) throws SQLException {
     Optional<CapturedChanges> captured = capture.capture(afterSeq, limits, memory.state());
     captured.ifPresent(changes -> memory.captured(changes.newest()));
+    if (captured.isPresent() && beforeImages.pinIsBefore(captured.get().maxSeq())) {
+      schema.ifPresent(both -> both.capture().movePin());
+    }
     return captured;
   }
 

@@ -54,8 +54,11 @@ public final class Pin implements AutoCloseable {
   private int moves;
   private Consumer<Boolean> holding = held -> {};
 
-  /** The state that is held is of the changed schema, and serves only for before-images. */
-  private boolean afterChange;
+  /**
+   * The state that is held is not the one just before the schema change; it serves only for
+   * before-images.
+   */
+  private boolean imagesOnly;
 
   /** Frames that the log had then. */
   private long waitedInVain;
@@ -136,7 +139,7 @@ public final class Pin implements AutoCloseable {
           () -> {
             Header now = held.begin();
             header = now;
-            afterChange = true;
+            imagesOnly = true;
             images.pinBegins(held.rows(), now.cookie());
             return true;
           });
@@ -234,7 +237,7 @@ public final class Pin implements AutoCloseable {
         held = spare;
         spare = former;
         header = now;
-        afterChange = false;
+        imagesOnly = false;
         moved = true;
       }
       return now;
@@ -246,20 +249,16 @@ public final class Pin implements AutoCloseable {
   }
 
   /**
-   * The same after Marmot itself has written rows: an older state would show them as changes of the
-   * application, so it is not kept.
+   * The same after Marmot itself has written rows. An older state would show them as changes of the
+   * application, so it serves only for before-images.
    */
   public synchronized Header renewAfterOwnWrite(Header known) throws SQLException {
-    boolean moved = false;
-    try {
-      Header now = renew(known);
-      moved = now.equals(known);
-      return now;
-    } finally {
-      if (!moved) {
-        letGo();
-      }
+    imagesOnly = true;
+    Header now = renew(known);
+    if (imagesOnly && (beforeImages == null || !beforeImages.isActive())) {
+      letGo();
     }
+    return now;
   }
 
   /**
@@ -282,7 +281,7 @@ public final class Pin implements AutoCloseable {
 
   /** The file as it was; empty when there is no such state. Valid until the next call. */
   public synchronized Optional<Connection> before() {
-    return header == null || afterChange ? Optional.empty() : Optional.of(held.connection());
+    return header == null || imagesOnly ? Optional.empty() : Optional.of(held.connection());
   }
 
   /** Lets the state go. */

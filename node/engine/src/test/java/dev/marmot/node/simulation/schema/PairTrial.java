@@ -225,6 +225,12 @@ final class PairTrial {
     if (warned) {
       return Outcome.FORMER_VALUE_GONE;
     }
+    return judgeParts(plain, one, two, result);
+  }
+
+  /** The outcomes in which only a part of a statement is undone. */
+  private Outcome judgeParts(Connection plain, String one, String two, List<List<String>> result)
+      throws SQLException {
     for (List<String> order : List.of(List.of(one, two), List.of(two, one))) {
       for (String column : List.of(", u=\\d", "(id|code)=\\d+, ")) {
         if (result.equals(after(plain, order.get(0), order.get(1).replaceFirst(column, "")))) {
@@ -240,11 +246,12 @@ final class PairTrial {
       }
     }
     // An undone change of a referenced column leaves what ON UPDATE SET NULL or DEFAULT has done.
+    Set<List<String>> versions = new HashSet<>(rows(plain));
+    versions.addAll(after(plain, one));
+    versions.addAll(after(plain, two));
     if ((one + two).matches(".*SET (id|code)=.*")
         && schema.contains("ON UPDATE SET")
-        && result.stream()
-            .allMatch(
-                row -> onlyOne.contains(row) || onlyTwo.contains(row) || before.contains(row))) {
+        && versions.containsAll(result)) {
       return Outcome.REFERENTIAL_ACTION_STAYS;
     }
     throw new AssertionError("an outcome that the manual does not have");
