@@ -39,6 +39,9 @@ public final class AppliedRows {
     bytes += room ? Slicer.rawBytes(row) : 0;
     if (room && bytes <= MOST_BYTES) {
       rows.add(row);
+      if (!unknown.isEmpty()) {
+        unknown.remove(row.keyHash()); // as under the former key of a renumbered row
+      }
     } else {
       addKey(row.keyHash());
     }
