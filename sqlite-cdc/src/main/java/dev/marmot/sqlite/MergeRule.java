@@ -64,6 +64,8 @@ public enum MergeRule {
   MERGE_BY_VALUE,
   /** An origin that cannot apply its own patch would differ from the others for good. */
   UNKNOWN_GOES_WHOLE,
+  /** A patch that a whole row overwrites would be in no log if no node knew the ordered row. */
+  UNMERGED_PATCHES_ARE_LOGGED,
   /** An update of a row that Marmot also resends would revive it after a concurrent delete. */
   RESEND_KEEPS_UPDATE,
   /**

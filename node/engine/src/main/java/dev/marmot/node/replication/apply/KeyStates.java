@@ -122,8 +122,15 @@ record KeyStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
       return kept.map(it -> tx.row(it).image().content()).or(pending ? row::hidden : row::stored);
     }
     if (pending) {
-      boolean merges = Resolver.isMerged(row.image(), race);
-      return target().ordered(row).or(() -> merges ? estimate(row) : Optional.empty());
+      RowImage sent = row.image();
+      Optional<RowImage> known = target().ordered(row);
+      if (known.isPresent() || Resolver.isDropped(sent, race)) {
+        return known;
+      }
+      // A row that is only replaced needs no more than the values that it loses.
+      return Resolver.isMerged(sent, race)
+          ? estimate(row)
+          : window.unmerged().at(sent, window.positionOf(sent));
     }
     // Under a key that was cancelled, this file has the node's own patch already.
     boolean unknown =

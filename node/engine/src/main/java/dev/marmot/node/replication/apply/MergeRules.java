@@ -115,6 +115,12 @@ final class MergeRules {
     RowImage result = one.result();
     Local local = one.key().local();
     if (result == null) {
+      if (!applying.own()
+          && !sent.edit().former().isEmpty()
+          && !target.isCopy()
+          && target.keeps(MergeRule.UNMERGED_PATCHES_ARE_LOGGED)) {
+        window.unmerged().add(sent, window.positionOf(sent), applying.position());
+      }
       orderedIsUnknown(row);
     } else if (result.tombstone() && local == null) {
       repair.removing(tx.row(result), applying.own());

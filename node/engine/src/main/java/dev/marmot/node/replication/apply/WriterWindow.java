@@ -48,6 +48,7 @@ public final class WriterWindow {
 
   private final RepeatedWrites repeated = new RepeatedWrites();
   private final RecentMoves moves = new RecentMoves();
+  private final UnmergedPatches unmerged = new UnmergedPatches();
 
   private long start;
   private int keys;
@@ -190,6 +191,10 @@ public final class WriterWindow {
   /** Lives as long as the window: both are discarded when a transaction fails. */
   RepeatedWrites repeated() {
     return repeated;
+  }
+
+  UnmergedPatches unmerged() {
+    return unmerged;
   }
 
   RecentMoves moves() {
