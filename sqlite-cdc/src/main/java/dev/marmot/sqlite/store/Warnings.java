@@ -57,7 +57,7 @@ final class Warnings {
         .formatted(
             entry.losing().table(),
             entry.position(),
-            entry.reason() == Conflict.Reason.ORPHANED
+            entry.reason() == Conflict.Reason.ORPHANED || entry.reason() == Conflict.Reason.UNDONE
                 ? "its row has lost its parent"
                 : "its row was moved to the conflict log");
   }

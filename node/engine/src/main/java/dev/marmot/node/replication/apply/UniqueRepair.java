@@ -6,6 +6,7 @@ import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -231,8 +232,14 @@ final class UniqueRepair {
       return;
     }
     if (!row.sameContent(loss.row())) {
-      var unused = log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
+      Conflict entry =
+          log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());
       references.undone(loss.row());
+      ForeignKeyChecks checks = target.foreignKeys();
+      if (checks.any()
+          && checks.missingParentsOf(row).size() > checks.missingParentsOf(loss.row()).size()) {
+        target.notUndone(entry); // its former parent is gone
+      }
     }
     references.written(row);
   }
