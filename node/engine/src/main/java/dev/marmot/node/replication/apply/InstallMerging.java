@@ -35,7 +35,7 @@ final class InstallMerging {
   private final List<PendingKey> children = new ArrayList<>();
   private Set<List<Long>> formerOrphans = Set.of();
 
-  private record Kept(RowImage key, KeyState.Local local) {}
+  private record Kept(RowImage key, RowState.Local local) {}
 
   /**
    * @param writers the writer window of the snapshot
@@ -72,7 +72,7 @@ final class InstallMerging {
             ? target.seenAfter(row, own.maxSeq())
             : Optional.empty();
     target.ownApplied(own.maxSeq(), own.newest().seq());
-    KeyState.Local local = KeyState.Local.of(target, row, seen);
+    RowState.Local local = RowState.Local.of(target, row, seen);
     boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {
       return;

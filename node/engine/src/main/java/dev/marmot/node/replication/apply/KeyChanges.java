@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.KeyState.Local;
 import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
+import dev.marmot.node.replication.apply.RowState.Local;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;

@@ -128,7 +128,7 @@ final class Orphans {
         && merging
             .filter(target -> target.merges(row.image().table()))
             .filter(target -> target.keeps(MergeRule.INSERT_IN_FLIGHT))
-            .filter(target -> KeyState.Local.of(target, row, target.seen(row)).inserts())
+            .filter(target -> RowState.Local.of(target, row, target.seen(row)).inserts())
             .isPresent();
   }
 

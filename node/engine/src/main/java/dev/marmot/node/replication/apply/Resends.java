@@ -49,7 +49,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
    * @return the row to go on with
    */
   ReplicaRow override(
-      ReplicaRow row, KeyState.Race race, Applying applying, long covered, Collisions collisions) {
+      ReplicaRow row, RowState.Race race, Applying applying, long covered, Collisions collisions) {
     ChangeSet changes = applying.changes();
     RowImage sent = row.image();
     // What an older release resends is no write, so a resend of this node does not yield to it.

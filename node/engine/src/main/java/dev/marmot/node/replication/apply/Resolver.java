@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What an image makes of the ordered row under its key (docs/internals/merging.md#ordering). A pure
- * function of the image, the {@link KeyState} and the table's constraints, for whole rows and
+ * function of the image, the {@link RowState} and the table's constraints, for whole rows and
  * patches alike. Constraints that span rows are repaired afterwards.
  */
 record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
@@ -40,7 +40,7 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   record Resolution(
       Effect effect,
       RowImage sent,
-      KeyState key,
+      RowState key,
       @Nullable RowImage result,
       List<Conflict> losses) {}
 
@@ -48,20 +48,20 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}
 
   /** Whether the image has no effect, whatever the ordered row is. */
-  static boolean isDropped(RowImage sent, KeyState.Race race) {
+  static boolean isDropped(RowImage sent, RowState.Race race) {
     return race.replacer() != null
         || (race.concurrent() && sent.isRepair() && sent.edit().replaces());
   }
 
   /** Whether it is applied to the ordered row, instead of replacing it. */
-  static boolean isMerged(RowImage sent, KeyState.Race race) {
+  static boolean isMerged(RowImage sent, RowState.Race race) {
     return race.concurrent() && sent.edit().isPatch() && !isDropped(sent, race);
   }
 
   /**
    * @param checks null if a merged row needs no check
    */
-  Resolution resolve(RowImage sent, KeyState key, @Nullable Checks checks) {
+  Resolution resolve(RowImage sent, RowState key, @Nullable Checks checks) {
     RowImage ordered = key.ordered();
     if (isDropped(sent, key.race())) {
       return new Resolution(
@@ -95,7 +95,7 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   }
 
   /** Of whole rows, the last one wins. One that is only resent, and is equal, takes nothing. */
-  private List<Conflict> replaced(RowImage sent, KeyState key) {
+  private List<Conflict> replaced(RowImage sent, RowState key) {
     RowImage loser = key.ordered();
     if (!key.race().overwrites()
         || loser == null

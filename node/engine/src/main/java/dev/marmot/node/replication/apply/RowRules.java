@@ -173,7 +173,7 @@ public final class RowRules {
     private final Applying applying;
     private final Collisions collisions;
     private final @Nullable MergeRules merging;
-    private final KeyStates states;
+    private final RowStates states;
     private final Resolver resolver;
     private final List<Step> steps = new ArrayList<>();
 
@@ -187,7 +187,7 @@ public final class RowRules {
       this.applying = applying;
       this.collisions = collisions;
       this.merging = merging;
-      this.states = new KeyStates(tx, window, rules, applying);
+      this.states = new RowStates(tx, window, rules, applying);
       this.resolver =
           new Resolver(
               applying.changes().origin(),
@@ -205,9 +205,9 @@ public final class RowRules {
         tx.keyUsed(image, own);
       }
       ReplicaRow found = tx.row(image);
-      KeyState.Race race = states.race(image, found);
+      RowState.Race race = states.race(image, found);
       ReplicaRow row = resends.override(found, race, applying, covered, collisions);
-      KeyState key = states.of(row, race);
+      RowState key = states.of(row, race);
       Resolver.Checks checks = states.checks(row, key);
       Resolution one = resolver.resolve(row.image(), key, checks);
       if (checks != null && tx.merging().orElseThrow().mayCheckDifferently(row)) {

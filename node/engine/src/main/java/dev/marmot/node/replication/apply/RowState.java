@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param ordered the ordered row or tombstone; null if it is not known, or if there is no race
  * @param local null unless the key has pending writes that stay pending
  */
-record KeyState(Race race, @Nullable RowImage ordered, @Nullable Local local) {
-  static final KeyState UNCONTENDED = new KeyState(Race.NONE, null, null);
+record RowState(Race race, @Nullable RowImage ordered, @Nullable Local local) {
+  static final RowState UNCONTENDED = new RowState(Race.NONE, null, null);
 
   /**
    * What the writer window says, which is the same on every node.

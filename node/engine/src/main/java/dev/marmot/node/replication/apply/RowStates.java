@@ -1,7 +1,7 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.KeyState.Local;
-import dev.marmot.node.replication.apply.KeyState.Race;
+import dev.marmot.node.replication.apply.RowState.Local;
+import dev.marmot.node.replication.apply.RowState.Race;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
@@ -23,10 +23,10 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the {@link KeyState} of the rows of one change set, before any of them is written. A row
+ * Reads the {@link RowState} of the rows of one change set, before any of them is written. A row
  * without a race is not read. Confined to that change set.
  */
-record KeyStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
+record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
   private ChangeSet changes() {
     return applying.changes();
   }
@@ -104,15 +104,15 @@ record KeyStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         : wroteLast(sent);
   }
 
-  KeyState of(ReplicaRow row, Race race) {
+  RowState of(ReplicaRow row, Race race) {
     OptionalLong newest = row.pending();
     boolean stays =
         newest.isPresent() && !(applying.own() && newest.getAsLong() <= changes().maxSeq());
     Local local = stays ? local(row, race) : null;
     if (race.concurrent() || race.overwrites()) {
-      return new KeyState(race, ordered(row, newest.isPresent(), race).orElse(null), local);
+      return new RowState(race, ordered(row, newest.isPresent(), race).orElse(null), local);
     }
-    return local == null ? KeyState.UNCONTENDED : new KeyState(race, null, local);
+    return local == null ? RowState.UNCONTENDED : new RowState(race, null, local);
   }
 
   private Optional<RowImage> ordered(ReplicaRow row, boolean pending, Race race) {
@@ -192,7 +192,7 @@ record KeyStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
   }
 
   /** Null if the row is not merged, or cannot violate a CHECK by that. */
-  Resolver.@Nullable Checks checks(ReplicaRow row, KeyState key) {
+  Resolver.@Nullable Checks checks(ReplicaRow row, RowState key) {
     if (key.ordered() == null
         || !Resolver.isMerged(row.image(), key.race())
         || !changes().undoable()
