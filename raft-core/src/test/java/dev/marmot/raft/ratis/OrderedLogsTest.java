@@ -13,13 +13,19 @@ import dev.marmot.raft.ProposalException;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -63,6 +69,34 @@ final class OrderedLogsTest {
     assertThat(mass(2)).isEqualTo(mass(1)).doesNotHaveDuplicates();
     assertThat(mass(3)).isEqualTo(mass(1));
     assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void entry_costsEachNodeOneSync() throws IOException {
+    int entries = 20;
+    Path events = directory.resolve("syncs.jfr");
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      for (int i = 0; i < entries; i++) {
+        LogPosition position = cluster.propose(1, OTHER, "synced " + i);
+        await()
+            .pollInterval(Duration.ofMillis(2))
+            .until(
+                () ->
+                    Stream.of(1, 2, 3)
+                        .allMatch(id -> cluster.node(id).committed(OTHER) >= position.index()));
+      }
+      syncs.stop();
+      syncs.dump(events);
+    }
+
+    Map<String, Long> bySegment =
+        RecordingFile.readAllEvents(events).stream()
+            .map(event -> event.getString("path"))
+            .filter(path -> path.contains("log_inprogress"))
+            .collect(Collectors.groupingBy(path -> path, Collectors.counting()));
+    assertThat(bySegment.values()).containsExactly((long) entries, (long) entries, (long) entries);
   }
 
   private static List<TestCluster.Seen> mass(int node) {

@@ -17,8 +17,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One connection that another node has opened: its calls, and the answers. One thread reads, until
- * the socket is closed, and writes the answers that Raft has at once. Another one writes the rest,
- * so that nobody else waits for a slow caller.
+ * the socket is closed. Raft's answers are small and few, so they fit into the socket's buffer and
+ * are written by the thread that has them. Another one writes the rest, so that no thread waits for
+ * a slow caller.
  */
 final class PeerSession {
   private static final Logger logger = LoggerFactory.getLogger(PeerSession.class);
@@ -73,20 +74,13 @@ final class PeerSession {
   }
 
   private void answerHere(PeerRequest request) {
-    AtomicBoolean late = new AtomicBoolean();
     service.answer(
         request,
         caller,
         reply -> {
           replies.add(reply);
-          if (late.get()) {
-            wakeWriter();
-          }
+          write();
         });
-    late.set(true);
-    if (!replies.isEmpty()) {
-      write();
-    }
   }
 
   private void writeLater(PeerReply reply) {
