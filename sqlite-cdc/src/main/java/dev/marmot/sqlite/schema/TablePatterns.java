@@ -98,4 +98,9 @@ public final class TablePatterns {
   public String toString() {
     return String.join(",", globs);
   }
+
+  /** Whether it excludes no table. */
+  public boolean isEmpty() {
+    return patterns.isEmpty();
+  }
 }

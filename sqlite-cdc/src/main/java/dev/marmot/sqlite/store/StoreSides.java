@@ -265,6 +265,7 @@ record StoreSides(
           "set whether the application may write",
           in -> StandbyTrigger.set(in, message, unreplicated));
     }
+    schema.ifPresent(both -> both.apply().writesRefused(message.isPresent()));
   }
 
   /**

@@ -25,14 +25,23 @@ public final class LockEstimate {
   private static final int ROW_BYTES = 150;
   private static final int MARGIN = 8;
 
+  /** In steps, an index costs a copy of its table: over ten times the work. */
+  private static final int INDEX_MARGIN = 3;
+
   private LockEstimate() {}
 
   /**
    * Whether the application could wait longer than this. On a slow or busy machine everything takes
    * much longer than estimated, while short steps cost little where they are not needed.
    */
-  static boolean mayExceed(Duration estimate, Duration most) {
-    return estimate.multipliedBy(MARGIN).compareTo(most) > 0;
+  static boolean mayExceed(Duration estimate, Duration most, boolean onlyIndexes) {
+    return estimate.multipliedBy(onlyIndexes ? INDEX_MARGIN : MARGIN).compareTo(most) > 0;
+  }
+
+  /** Whether a table keeps its rows, so that all of its time is that of new indexes. */
+  static boolean onlyIndexes(FileSchema from, FileSchema to, MigratedTable old) {
+    MigratedTable table = to.tables().get(old.id());
+    return table != null && TablePlan.of(from, to, table) != TablePlan.REBUILD;
   }
 
   /** For one table, as it is before; the connection needs no lock. */

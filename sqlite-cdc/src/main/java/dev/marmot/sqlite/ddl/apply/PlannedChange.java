@@ -45,8 +45,10 @@ public record PlannedChange(String table, Way way, long rows, Duration time) {
       MigratedTable table = to.tables().get(old.id());
       Duration time = LockEstimate.of(file, from, to, old);
       if (table == null || !table.equals(old) || !time.isZero()) {
+        boolean slow =
+            LockEstimate.mayExceed(time, longest, LockEstimate.onlyIndexes(from, to, old));
         long rows = Statements.number(file, "SELECT count(*) FROM main." + Sql.quote(old.name()));
-        plan.add(new PlannedChange(old.name(), way(old, table, time, longest), rows, time));
+        plan.add(new PlannedChange(old.name(), way(old, table, time, slow), rows, time));
       }
     }
     for (MigratedTable table : to.tables().values()) {
@@ -67,15 +69,13 @@ public record PlannedChange(String table, Way way, long rows, Duration time) {
   }
 
   private static Way way(
-      MigratedTable from, @Nullable MigratedTable to, Duration time, Duration longest) {
+      MigratedTable from, @Nullable MigratedTable to, Duration time, boolean slow) {
     if (to == null) {
       return Way.DROPPED;
     }
     if (time.isZero()) {
       return Way.AT_ONCE;
     }
-    return LockEstimate.mayExceed(time, longest) && Preparation.canBePrepared(from, to)
-        ? Way.IN_STEPS
-        : Way.LOCKED;
+    return slow && Preparation.canBePrepared(from, to) ? Way.IN_STEPS : Way.LOCKED;
   }
 }

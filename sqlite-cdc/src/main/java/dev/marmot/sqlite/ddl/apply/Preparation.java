@@ -61,9 +61,15 @@ public final class Preparation {
    *
    * @param writer for what changes the schema of the connection's file
    * @param most how long the application may be kept from writing
+   * @param writable whether it can write at all; otherwise indexes are built at once
    */
   public static Preparation run(
-      Connection connection, SchemaWriter writer, FileSchema from, FileSchema to, Duration most)
+      Connection connection,
+      SchemaWriter writer,
+      FileSchema from,
+      FileSchema to,
+      Duration most,
+      boolean writable)
       throws SQLException {
     Map<String, Long> numbers = Hooks.numbers(connection);
     List<PreparedTable> tables = new ArrayList<>();
@@ -76,7 +82,9 @@ public final class Preparation {
         continue; // it does not replicate here, so its rows are not converted
       }
       Duration estimate = LockEstimate.of(connection, from, to, old);
-      boolean slow = LockEstimate.mayExceed(estimate, most);
+      boolean onlyIndexes = LockEstimate.onlyIndexes(from, to, old);
+      boolean slow =
+          (writable || !onlyIndexes) && LockEstimate.mayExceed(estimate, most, onlyIndexes);
       boolean done = slow && table == null;
       if (done) {
         dropped.add(old);

@@ -27,6 +27,7 @@ public final class SchemaApplier {
   final StoreOptions options;
   final SchemaGate gate;
   final ReportingWriter writer;
+  private volatile boolean writesRefused;
 
   /**
    * @param connection through which rows are applied; it stays the caller's
@@ -69,6 +70,16 @@ public final class SchemaApplier {
   /** How long a schema change may keep the application from writing. */
   public Duration longestLock() {
     return isCopy() ? UNLIMITED : options.schema().orElseThrow().longestLock();
+  }
+
+  /** Whether the triggers of a standby refuse the application's writes. */
+  public void writesRefused(boolean refused) {
+    writesRefused = refused;
+  }
+
+  /** Excluded tables stay writable on a standby. */
+  boolean isWritable() {
+    return !writesRefused || !options.excluded().isEmpty();
   }
 
   /** Progress of a long conversion; empty when there is none. Thread-safe. */

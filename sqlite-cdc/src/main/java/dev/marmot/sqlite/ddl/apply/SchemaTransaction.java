@@ -45,7 +45,13 @@ public final class SchemaTransaction implements AutoCloseable {
         new Beforehand(
             file.isCopy()
                 ? Preparation.none(file.connection, known)
-                : Preparation.run(file.connection, file.writer, known, next, file.longestLock()),
+                : Preparation.run(
+                    file.connection,
+                    file.writer,
+                    known,
+                    next,
+                    file.longestLock(),
+                    file.isWritable()),
             UnseenRows.find(file.connection, file.options, known, next, target.source()));
     check = new ResultCheck(file.connection, target.migration(), known, next, prepared.tables());
   }

@@ -90,7 +90,7 @@ final class ConvertedFile implements AutoCloseable, RowsWithoutRoom {
   Map<SchemaObject, String> convert(FileSchema to) throws SQLException {
     Map<SchemaObject, String> held;
     Statements.trustRows(connection);
-    Preparation prepared = Preparation.run(connection, this::write, schema, to, most);
+    Preparation prepared = Preparation.run(connection, this::write, schema, to, most, true);
     execute(writes);
     Statements.execute(connection, "BEGIN IMMEDIATE");
     ProgressHandler.setHandler(

@@ -67,12 +67,38 @@ class LateIndexTest {
       Writer writer = new Writer(file.connection, 0);
       var unused =
           Preparation.run(
-              file.connection, writer, file.schema(), file.author.schema(), Duration.ofMillis(1));
+              file.connection,
+              writer,
+              file.schema(),
+              file.author.schema(),
+              Duration.ofMillis(1),
+              true);
       assertThat(writer.told)
           .contains("fill table t: 0 of 3,000 rows", "fill an index of table t: 0 of 3,000 rows")
           .hasSizeGreaterThan(2);
       writer.report.end();
       assertThat(writer.report.now()).isEmpty();
+    }
+  }
+
+  @Test
+  void newIndex_onAFileThatRefusesWrites_copiesNoTable() throws Exception {
+    try (ConvertedFile file = new ConvertedFile(directory, TABLE + ")")) {
+      changeAuthor(file);
+      file.convert(file.author.schema());
+      file.author.change("CREATE INDEX later ON t(a, id)");
+      for (boolean writable : new boolean[] {false, true}) {
+        Writer writer = new Writer(file.connection, 0);
+        var unused =
+            Preparation.run(
+                file.connection,
+                writer,
+                file.schema(),
+                file.author.schema(),
+                Duration.ZERO,
+                writable);
+        assertThat(writer.told.isEmpty()).isEqualTo(!writable);
+      }
     }
   }
 
@@ -87,7 +113,7 @@ class LateIndexTest {
       assertThatThrownBy(
               () ->
                   Preparation.run(
-                      file.connection, interrupted, file.schema(), to, Duration.ofMillis(1)))
+                      file.connection, interrupted, file.schema(), to, Duration.ofMillis(1), true))
           .isInstanceOf(SqliteReplicationException.class);
       assertThat(Thread.interrupted()).isTrue();
       try (Connection next = new DatabaseFile(file.path, Duration.ofSeconds(5)).connect()) {
