@@ -108,10 +108,17 @@ final class BlockMaintenance implements KeyAllocator {
     }
     damaged |= key.value() == Long.MAX_VALUE; // a table has no blocks while a row has that key
     if (table != null && (inserted || !own) && key.value() <= BlockRule.LAST) {
-      used.merge(image.table(), key.value(), Math::max);
+      raise(used, image.table(), key.value());
       if (!own && (inserted || image.resent())) {
-        foreign.merge(image.table(), key.value(), Math::max);
+        raise(foreign, image.table(), key.value());
       }
+    }
+  }
+
+  private static void raise(Map<String, Long> largest, String table, long key) {
+    Long before = largest.put(table, key);
+    if (before != null && before > key) {
+      largest.put(table, before);
     }
   }
 

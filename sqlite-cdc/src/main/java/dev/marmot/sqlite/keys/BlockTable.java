@@ -61,6 +61,7 @@ public final class BlockTable implements AutoCloseable {
   private final Query counters;
   private final Query forget;
   private final Query count;
+  private final Map<String, Query> largestKeys = new HashMap<>();
 
   /** The file {@linkplain #exists has} the table. */
   public BlockTable(Connection connection) throws SQLException {
@@ -128,10 +129,16 @@ public final class BlockTable implements AutoCloseable {
 
   /** Of the keys that are dealt out. */
   public long largestKey(String table) throws SQLException {
-    return Statements.number(
-        connection,
-        "SELECT max(rowid) FROM main.%s WHERE rowid<=%d"
-            .formatted(Sql.quote(table), BlockRule.LAST));
+    Query query = largestKeys.get(table);
+    if (query == null) {
+      query =
+          new Query(
+              connection,
+              "SELECT max(rowid) FROM main.%s WHERE rowid<=%d"
+                  .formatted(Sql.quote(table), BlockRule.LAST));
+      largestKeys.put(table, query);
+    }
+    return query.number(0);
   }
 
   /** Has SQLite choose the table's next key from a block. */
@@ -169,6 +176,9 @@ public final class BlockTable implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     for (Query query : List.of(all, one, write, counters, forget, count)) {
+      query.close();
+    }
+    for (Query query : largestKeys.values()) {
       query.close();
     }
   }

@@ -21,6 +21,10 @@ final class PinnedRows implements PendingVersions.Source {
   private long newestSeq;
   private boolean identified;
 
+  // The last answer of pinned() in the present snapshot.
+  private @Nullable TrackedTable lastTable;
+  private @Nullable TrackedTable lastPinned;
+
   PinnedRows(StoreOptions options, PendingVersions versions) {
     this.options = options;
     this.versions = versions;
@@ -55,6 +59,7 @@ final class PinnedRows implements PendingVersions.Source {
   }
 
   private void leave() {
+    lastTable = null;
     if (reader != null && !identified) {
       reader.forgetSchema();
     }
@@ -91,15 +96,19 @@ final class PinnedRows implements PendingVersions.Source {
     if (reader == null) {
       return null;
     }
-    LogView view = view(reader, cookie);
-    TrackedTable pinned = versions.table(view, view.number(table.schema()));
-    return pinned == table
-            || (pinned != null
-                && identified
-                && pinned.hasKeysOf(table)
-                && options.keeps(MergeRule.ALTERED_TABLES_MERGE))
-        ? pinned
-        : null;
+    if (table != lastTable) {
+      LogView view = view(reader, cookie);
+      TrackedTable pinned = versions.table(view, view.number(table.schema()));
+      boolean fits =
+          pinned == table
+              || (pinned != null
+                  && identified
+                  && pinned.hasKeysOf(table)
+                  && options.keeps(MergeRule.ALTERED_TABLES_MERGE));
+      lastPinned = fits ? pinned : null;
+      lastTable = table;
+    }
+    return lastPinned;
   }
 
   @Override

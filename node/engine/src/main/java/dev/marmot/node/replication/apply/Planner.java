@@ -95,7 +95,7 @@ public final class Planner {
     decodedBytes = 0;
     decodedRows = 0;
     List<Plan.Entry> entries = new ArrayList<>();
-    if (behindOwnFloor(state)) {
+    if (logs.committed(LogId.ORDER) <= state.position() || behindOwnFloor(state)) {
       return Optional.empty();
     }
     OrderState order = new OrderState(state, rules);

@@ -196,8 +196,8 @@ public final class RowidRules {
     private boolean collides(RowImage image) {
       OptionalLong key = image.movable() ? image.rowid() : OptionalLong.empty();
       return key.isPresent()
-          && moved(image.table(), key.getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW).isEmpty()
           && window.isUnseen(changes, image, rules)
+          && moved(image.table(), key.getAsLong(), Rule.CHANGES_FOLLOW_THE_ROW).isEmpty()
           && !staysBeyondWindow(image)
           && rules.keep(Rule.INSERTED_ROWS_MOVE);
     }

@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.order;
 
-import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import java.util.Set;
@@ -14,7 +13,11 @@ public final class Floors {
 
   /** The lowest position from which this node's copies can be applied; -1 from the beginning. */
   public static long needed(OrderedLogs logs) {
-    return all(logs).map(logs::floor).mapToLong(Floor::position).max().orElse(-1);
+    long needed = -1;
+    for (int log = logs.allShards(); log >= 0; log--) {
+      needed = Math.max(needed, logs.floor(new LogId(log)).position());
+    }
+    return needed;
   }
 
   /**
