@@ -16,6 +16,7 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.table.TableSet;
+import dev.marmot.sqlite.watch.OwnCommits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -60,8 +61,10 @@ public final class WriteSide implements AutoCloseable {
   private long applied;
   private long seqFloor;
   private long newest;
+  private long newestAtLock;
   private long lockedNanos;
 
+  private @Nullable OwnCommits ownCommits;
   private @Nullable RowWatcher watcher;
   private @Nullable ContestedKeys contested;
   private @Nullable ContestedKeys contestedLater;
@@ -146,6 +149,11 @@ public final class WriteSide implements AutoCloseable {
   /** Tells of each row from now on, for which it is read before and after it is written. */
   public void watch(@Nullable RowWatcher rows) {
     watcher = rows;
+  }
+
+  /** Call for the application's file; nothing watches the commits of a copy. */
+  public void commitThrough(OwnCommits watched) {
+    ownCommits = watched;
   }
 
   @Nullable RowWatcher watcher() {
@@ -284,6 +292,7 @@ public final class WriteSide implements AutoCloseable {
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
+      newestAtLock = newest;
       boolean isShort = newest - pending.readUpTo(applied) <= MOST_ROWS_UNDER_LOCK;
       if (tracker.current() && (later || locks >= MOST_LOCKS || isShort)) {
         break;
@@ -394,7 +403,12 @@ public final class WriteSide implements AutoCloseable {
     guard.end(newest);
     again.log(connection, merging);
     confirm.run();
-    merging.commit(state, kept.keepsAway(), commit::update);
+    OwnCommits watched = ownCommits;
+    long found = migration == null ? newestAtLock : -1;
+    merging.commit(
+        state,
+        kept.keepsAway(),
+        watched == null ? commit::update : () -> watched.commit(found, commit::update));
     migration = null;
     settings.committed();
     settled.committed();

@@ -42,6 +42,7 @@ public final class BookkeepingMemory {
   private final AtomicLong newestSeq = new AtomicLong();
   private final AtomicReference<LogRow> checked = new AtomicReference<>(LogRow.NONE);
   private final AtomicLong checkedCookie = new AtomicLong(-1);
+  private final CommitEnds commitEnds = new CommitEnds();
   private volatile LogRow captured = LogRow.NONE;
   private volatile @Nullable SchemaRefill schemaRefill;
   private volatile ReplicaState state;
@@ -114,6 +115,15 @@ public final class BookkeepingMemory {
     checkedCookie.accumulateAndGet(cookie, Math::max);
     seen(newest.seq());
     checked.accumulateAndGet(newest, (one, other) -> one.seq() > other.seq() ? one : other);
+  }
+
+  /** Whether a check has seen the log end with this row, and the schema have this cookie. */
+  public boolean wasChecked(long newest, long cookie) {
+    return checked().seq() == newest && checkedCookie() == cookie;
+  }
+
+  public CommitEnds commitEnds() {
+    return commitEnds;
   }
 
   LogRow checked() {

@@ -88,6 +88,7 @@ public final class SetBackCheck implements AutoCloseable {
         return true;
       }
       memory.checked(new LogRow(newest, (int) mark.bind(1, newest).number(0)), cookie.number(0));
+      memory.commitEnds().add(newest);
       return false;
     } finally {
       end.update();

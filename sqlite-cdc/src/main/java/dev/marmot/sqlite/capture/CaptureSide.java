@@ -6,7 +6,6 @@ import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
@@ -28,7 +27,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -268,17 +266,21 @@ public final class CaptureSide implements AutoCloseable {
   private Optional<CapturedChanges> read(long afterSeq, CaptureLimits limits, ReplicaState state)
       throws SQLException {
     setBack.run(state, newestSeq.number(0), seqFloor);
-    Tail tail = new Tail(limits);
-    tracker.changeLog().tailWithCauses(afterSeq, tail::add);
-    if (tail.newest == 0) {
+    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys);
+    tail.read(afterSeq);
+    memory.commitEnds().forgetBefore(afterSeq);
+    if (limits.prefix() != CaptureLimits.Prefix.NEVER && !tail.fits() && mayEndEarly()) {
+      tail.endAtCommit(memory.commitEnds().newestIn(afterSeq, tail.newest()), newestSeq.number(0));
+    }
+    if (tail.newest() == 0) {
       return Optional.empty();
     }
-    seqFloor = Math.max(seqFloor, tail.newest);
-    memory.seen(tail.newest);
+    seqFloor = Math.max(seqFloor, tail.newest());
+    memory.seen(tail.newest());
     ownerships.begin();
     boolean withRowids = keys.begin();
     boolean kept = keptAway.any();
-    List<RowImage> rows = new ArrayList<>(tail.changed.size());
+    List<RowImage> rows = new ArrayList<>(tail.changed().size());
     tooLarge.clear();
     withdrawn.clear();
     fits.clear();
@@ -286,9 +288,9 @@ public final class CaptureSide implements AutoCloseable {
     long bytes = 0;
     long maxSeq = 0;
     long cost = 0;
-    int most = tail.fits ? limits.rows() : limits.part();
-    ChangedRows stored = new ChangedRows(List.copyOf(tail.changed.values()));
-    for (Map.Entry<RowKey, Changed> entry : tail.changed.entrySet()) {
+    int most = tail.fits() ? limits.rows() : limits.part();
+    ChangedRows stored = new ChangedRows(List.copyOf(tail.changed().values()));
+    for (Map.Entry<RowKey, Changed> entry : tail.changed().entrySet()) {
       Changed changed = entry.getValue();
       long hash = changed.table().keyHash(entry.getKey());
       boolean over = kept && keptAway.from(entry.getKey(), hash);
@@ -307,11 +309,11 @@ public final class CaptureSide implements AutoCloseable {
           changed.table().image(changed, large > 0 ? null : row, hash, over, withRowids);
       bytes += Slicer.rawBytes(image);
       if (cost >= most || (bytes > limits.bytes() && !rows.isEmpty())) {
-        new PartEnd(tracker, keptAway, tail.changed, maxSeq, kept).addTo(rows, tail.newest);
+        new PartEnd(tracker, keptAway, tail.changed(), maxSeq, kept).addTo(rows, tail.newest());
         return Optional.of(changes(rows, afterSeq, maxSeq, state, false, kept));
       }
       rows.add(image);
-      cost += tail.fits ? 1 : changed.table().cost();
+      cost += tail.fits() ? 1 : changed.table().cost();
       maxSeq = changed.seq();
       if (large > 0) {
         withdrawn.add(heldBack(entry.getKey(), changed, large));
@@ -319,8 +321,13 @@ public final class CaptureSide implements AutoCloseable {
         fits.add(heldBack(entry.getKey(), changed, 0));
       }
     }
-    CapturedChanges changes = changes(rows, afterSeq, tail.newest, state, tail.complete, kept);
+    CapturedChanges changes = changes(rows, afterSeq, tail.newest(), state, tail.complete(), kept);
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
+  }
+
+  /** Documents, and the rows of a migration, are logged after the transactions that wrote them. */
+  private boolean mayEndEarly() throws SQLException {
+    return !documents.isNeeded() && schema.isSettled() && uncertain.number(0) == 0;
   }
 
   private static HeldBack.Entry heldBack(RowKey key, Changed changed, long bytes) {
@@ -338,7 +345,7 @@ public final class CaptureSide implements AutoCloseable {
       boolean complete,
       boolean kept)
       throws SQLException {
-    long newest = newestSeq.number(0);
+    long newest = complete ? maxSeq : newestSeq.number(0);
     boolean unfinished = !complete || uncertain.number(0) != 0;
     boolean exact = !unfinished && !kept && tooLarge.isEmpty() && heldBack.count() == 0;
     return new CapturedChanges(
@@ -361,56 +368,6 @@ public final class CaptureSide implements AutoCloseable {
     try (connection;
         wal) {
       heldBack.close();
-    }
-  }
-
-  /** The changed keys of the log's tail, each once, by the newest change. */
-  private final class Tail {
-    private final CaptureLimits limits;
-    private final Map<RowKey, Changed> changed = new LinkedHashMap<>();
-    private long keyBytes;
-    private long newest;
-    private boolean fits = true;
-    private boolean complete = true;
-
-    private Tail(CaptureLimits limits) {
-      this.limits = limits;
-    }
-
-    private boolean add(long seq, long id, ChangeLog.Cause cause, Query.Row row)
-        throws SQLException {
-      if (seq > limits.maxSeq()) {
-        complete = false;
-        return false;
-      }
-      CaptureTable table = tracker.tables().withId(id);
-      if (table != null) {
-        List<SqliteValue> key = tracker.changeLog().key(row, table.keyArity());
-        if (tracker.changeLog().largeKey(row)) {
-          largeKeys.merge(table.name(), 1L, Long::sum);
-        } else if (key.contains(SqliteValue.Null.NULL)) {
-          keysWithNull.merge(table.name(), 1L, Long::sum);
-        } else {
-          RowKey rowKey = table.rowKey(key);
-          // A later change moves the key to the end; the first one tells whether the row is new.
-          Changed before = changed.remove(rowKey);
-          if (before == null && (changed.size() >= limits.rows() || keyBytes > limits.bytes())) {
-            fits = false;
-            complete = false;
-            return false;
-          }
-          keyBytes += before == null ? rowKey.canonical().length : 0;
-          boolean inserted = before == null ? cause.inserted() : before.inserted();
-          boolean resent = cause.resent() && (before == null || before.resent());
-          boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());
-          ChangeLog.Cause begun = before == null ? cause : before.begun();
-          long first = before == null ? seq : before.first();
-          changed.put(
-              rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, begun));
-        }
-      }
-      newest = seq;
-      return true;
     }
   }
 }

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The system tells of the first write after a rest. Then it is asked no more until nobody has
  * committed for a while: each page that somebody writes to a watched folder costs twice as much.
- * The poll is the safety net for lost events and for file systems that report none. The store's own
- * commits wake, too.
+ * The poll is the safety net for lost events and for file systems that report none. The applier's
+ * commits wake only if they leave something to capture.
  */
 public final class CommitWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CommitWatch.class);
@@ -32,12 +32,26 @@ public final class CommitWatch implements AutoCloseable {
   /** Somebody who commits often does it again within this time. */
   private static final long FOLLOWS_MILLIS = 20;
 
+  private static final long FOLLOWS_NANOS = TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS);
+
+  /** For so long after a commit of the application, the next one is expected. */
+  private static final long WRITER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Between two looks while only the applier writes. */
+  private static final long RECEIVER_PAUSE_MILLIS = 10;
+
+  private static final long FOLLOWS_APPLIER_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
   private final Path directory;
   private final Set<Path> names;
   private final Duration poll;
   private final Listener listener;
   private final WatchService service;
   private final Thread thread;
+
+  // Confined to that thread.
+  private long lastOther = System.nanoTime() - WRITER_NANOS;
+  private long lastWhole = System.nanoTime();
 
   private CommitWatch(
       Path database,
@@ -54,6 +68,14 @@ public final class CommitWatch implements AutoCloseable {
     this.thread = new Thread(this::run, threadName);
   }
 
+  /** Who has committed since the last look. */
+  public enum Commit {
+    NONE,
+    /** Only the applier, and there is nothing to capture. */
+    OWN,
+    OTHER
+  }
+
   /** What is to be done when the file may have changed. */
   @FunctionalInterface
   public interface Listener {
@@ -62,9 +84,8 @@ public final class CommitWatch implements AutoCloseable {
      *
      * @param whole somebody has written, or this is the slow poll, which helps whoever has missed
      *     something; else this is one of many looks
-     * @return whether somebody has committed since the last look
      */
-    boolean look(boolean whole);
+    Commit look(boolean whole);
   }
 
   /** Begins; an error when the system watches no more folders. */
@@ -110,12 +131,12 @@ public final class CommitWatch implements AutoCloseable {
   private void awaitWrite() throws InterruptedException {
     try {
       WatchKey registered = register();
-      boolean written = look(false); // somebody may have committed just before
+      boolean written = look(false) == Commit.OTHER; // somebody may have committed just before
       long pause = FOLLOWS_MILLIS; // what was done to the file itself may be clear only later
       while (!written) {
         pause = Math.min(2 * pause, poll.toMillis());
         WatchKey key = service.poll(pause, TimeUnit.MILLISECONDS);
-        written = key == null ? look(true) : concerns(key);
+        written = key == null ? look(true) == Commit.OTHER : concerns(key);
       }
       registered.cancel();
     } catch (IOException e) {
@@ -139,27 +160,35 @@ public final class CommitWatch implements AutoCloseable {
    * application syncs the file in between.
    */
   private void follow() throws InterruptedException {
-    long committed = System.nanoTime();
-    long now = committed;
-    long whole = now - poll.toNanos();
-    while (now - committed < TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS)) {
-      boolean due = now - whole >= poll.toNanos();
-      if (look(due)) {
-        committed = now;
+    long now = System.nanoTime();
+    long oftenUntil = now + FOLLOWS_NANOS;
+    long until = oftenUntil;
+    while (now - until < 0) {
+      boolean due = now - lastWhole >= poll.toNanos();
+      lastWhole = due ? now : lastWhole;
+      Commit found = look(due);
+      if (found == Commit.OTHER && !due) {
+        lastOther = now;
       }
-      whole = due ? now : whole;
-      Thread.sleep(PAUSE_MILLIS);
+      if (found == Commit.OTHER || (found == Commit.OWN && now - lastOther < WRITER_NANOS)) {
+        oftenUntil = now + FOLLOWS_NANOS;
+        until = oftenUntil;
+      } else if (found == Commit.OWN) {
+        oftenUntil = now;
+        until = now + FOLLOWS_APPLIER_NANOS;
+      }
+      Thread.sleep(now - oftenUntil < 0 ? PAUSE_MILLIS : RECEIVER_PAUSE_MILLIS);
       now = System.nanoTime();
     }
   }
 
-  private boolean look(boolean whole) {
+  private Commit look(boolean whole) {
     try {
       return listener.look(whole);
     } catch (RuntimeException e) {
       // The thread's top: the next commit must wake again.
       log.atWarn().setCause(e).log("commit listener failed");
-      return false;
+      return Commit.NONE;
     }
   }
 

@@ -26,6 +26,7 @@ final class OutgoingSchema {
   private final Set<Long> noted = new HashSet<>();
   private final Set<Long> unchecked = new HashSet<>();
   private long version;
+  private boolean hasPending;
   private List<SchemaPart> due = List.of();
 
   OutgoingSchema(Connection connection) throws SQLException {
@@ -44,6 +45,7 @@ final class OutgoingSchema {
   CaptureLimits begin(long afterSeq, CaptureLimits limits) throws SQLException {
     List<SchemaPart> parts = new ArrayList<>();
     pending.forEach(row -> parts.add(SchemaCodec.part(row.bytes(0))));
+    hasPending = !parts.isEmpty();
     long rowsFirst = parts.isEmpty() ? 0 : parts.get(parts.size() - 1).getAfterSeq();
     boolean withheld = rowsFirst > afterSeq;
     due = withheld ? parts.subList(0, parts.size() - 1) : parts;
@@ -55,6 +57,11 @@ final class OutgoingSchema {
       }
     }
     return withheld ? limits.upTo(Math.min(limits.maxSeq(), rowsFirst)) : limits;
+  }
+
+  /** Whether the file has no schema change that rows must accompany. */
+  boolean isSettled() {
+    return !hasPending && unchecked.isEmpty();
   }
 
   /** Oldest first. */

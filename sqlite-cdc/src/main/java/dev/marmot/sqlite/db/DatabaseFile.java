@@ -49,7 +49,7 @@ public final class DatabaseFile {
 
   /** A connection for reading and writing. Throws {@link DatabaseFileException}. */
   public Connection connect() {
-    return connect(false);
+    return connect(false, true);
   }
 
   /**
@@ -57,10 +57,15 @@ public final class DatabaseFile {
    * DatabaseFileException}.
    */
   public Connection connectReadOnly() {
-    return connect(true);
+    return connect(true, true);
   }
 
-  private Connection connect(boolean readOnly) {
+  /** For statements that need no schema, which may take long to read and much memory to keep. */
+  public Connection connectWithoutSchema() {
+    return connect(false, false);
+  }
+
+  private Connection connect(boolean readOnly, boolean readsSchema) {
     check();
     SqliteCopies.check(path);
     SQLiteConfig config = settings();
@@ -75,11 +80,10 @@ public final class DatabaseFile {
     String uri = "file:" + path.toUri().getRawPath();
     Runnable afterClose = readOnly && walBytes() < 0 ? this::removeEmptyWal : () -> {};
     try {
-      SQLiteConnection connection =
-          (SQLiteConnection)
-              checked(
-                  Extensions.loadInto(
-                      new FileConnection(uri, config.toProperties(), transactions, afterClose)));
+      Connection opened =
+          Extensions.loadInto(
+              new FileConnection(uri, config.toProperties(), transactions, afterClose));
+      SQLiteConnection connection = (SQLiteConnection) (readsSchema ? checked(opened) : opened);
       // Else the driver tries after each statement to begin a transaction and to commit it.
       connection.getConnectionConfig().setAutoCommit(false);
       return connection;

@@ -97,6 +97,7 @@ record StoreSides(
       BeforeImages images = writing.merging().rememberRows();
       FileWatch watch = FileWatch.open(file.path(), memory);
       opened.add(watch);
+      writing.commitThrough(watch.ownCommits(write));
       Path walFile = OpenFile.wal(file.path().toRealPath());
       WalRowids wal = new WalRowids(walFile, connect(file, opened));
       Optional<SchemaReplication> schema = Optional.empty();

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
+import dev.marmot.sqlite.db.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -33,6 +34,9 @@ final class CommitCheck implements AutoCloseable {
   @GuardedBy("this")
   private long lookedVersion;
 
+  private volatile boolean committing;
+  private volatile boolean ownCommit;
+
   private CommitCheck(DatabaseFile file, BookkeepingMemory memory, Connection connection)
       throws SQLException {
     this.file = file;
@@ -54,13 +58,41 @@ final class CommitCheck implements AutoCloseable {
     }
   }
 
-  /** Whether there was a commit since the last {@link #look}. */
+  /** Whether there was a commit since the last {@link #look}; false during one of the applier. */
   synchronized boolean hasNewCommit() {
+    return !committing && !hasSeenAll();
+  }
+
+  synchronized boolean hasSeenAll() {
     try {
-      return dataVersion.number(0) != lookedVersion;
+      return dataVersion.number(0) == lookedVersion;
     } catch (SQLException e) {
-      return true; // the look reports the reason
+      return false; // the look reports the reason
     }
+  }
+
+  void beginOwnCommit() {
+    committing = true;
+    ownCommit = true;
+  }
+
+  /** Counts the present state as seen if the condition, which is tested afterwards, holds. */
+  synchronized void skipIf(Waiting.Action<Boolean> condition) throws SQLException {
+    long version = dataVersion.number(0);
+    if (condition.run()) {
+      lookedVersion = version;
+    }
+  }
+
+  void endOwnCommit() {
+    committing = false;
+  }
+
+  /** Whether the applier has committed since the last call. Call on one thread only. */
+  boolean takeOwnCommit() {
+    boolean any = ownCommit;
+    ownCommit = committing;
+    return any;
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.capture.CommitWatch;
+import dev.marmot.sqlite.capture.CommitWatch.Commit;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.SqliteCopies;
 import dev.marmot.sqlite.db.SqliteError;
@@ -56,6 +57,7 @@ public final class FileWatch implements AutoCloseable {
   private final Connection connection;
 
   private final CommitCheck commits;
+  private final FileStamps stamps;
 
   @GuardedBy("this")
   private Sight sight;
@@ -89,6 +91,12 @@ public final class FileWatch implements AutoCloseable {
     this.opened = attributes();
     this.sight = opened;
     this.commits = CommitCheck.open(new DatabaseFile(database, LOCK_WAIT), known);
+    try {
+      this.stamps = new FileStamps(new DatabaseFile(database, LOCK_WAIT), this::attributes);
+    } catch (SQLException | RuntimeException e) {
+      commits.close();
+      throw e;
+    }
   }
 
   /**
@@ -129,8 +137,19 @@ public final class FileWatch implements AutoCloseable {
       if (committed || whole) {
         task.run();
       }
-      return committed;
+      boolean applied = commits.takeOwnCommit();
+      return committed ? Commit.OTHER : applied ? Commit.OWN : Commit.NONE;
     };
+  }
+
+  /** For the connection through which rows are applied. */
+  public OwnCommits ownCommits(Connection write) throws SQLException {
+    return new OwnCommits(write, commits, known);
+  }
+
+  /** Empty when it cannot be read at once, or the file is in doubt. */
+  public Optional<FileStamp> stamp() {
+    return doubt == null && !retired ? stamps.read() : Optional.empty();
   }
 
   /**
@@ -372,7 +391,8 @@ public final class FileWatch implements AutoCloseable {
   @Override
   public synchronized void close() throws SQLException {
     if (doubt == null) {
-      try (commits) {
+      try (commits;
+          stamps) {
         connection.close();
       }
     }

@@ -25,7 +25,9 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,7 +62,11 @@ final class Replication implements AutoCloseable {
   private final Requests<List<Conflict>> lessons = new Requests<>();
   private final Requests<Runnable> tasks = new Requests<>();
 
+  /** Whether the commit watch has reported anything since the keys were last checked. */
+  private final AtomicBoolean keysUsed = new AtomicBoolean(true);
+
   // Confined to the applier's thread.
+  private @Nullable ReplicaState shownToOrigin;
   private long term = -1;
   private boolean rollingBack;
 
@@ -149,6 +155,7 @@ final class Replication implements AutoCloseable {
 
   /** The application uses up its keys also while nothing is ordered, and the applier rests. */
   private void committed() {
+    keysUsed.set(true);
     originLoop.wake();
     applierLoop.wakeUnlessWithin(KEYS_UNWATCHED);
   }
@@ -190,6 +197,7 @@ final class Replication implements AutoCloseable {
       rhythm.awaitTurn(); // they may write, too
     }
     if (installNext()) {
+      originLoop.wake();
       decided();
       return 0;
     }
@@ -204,7 +212,9 @@ final class Replication implements AutoCloseable {
     BooleanSupplier guarded = () -> guard.told(() -> ownWrites.step(this::step));
     if (rests || !parts.doubt().apply(() -> parts.breaker().run(guarded))) {
       noteTerm();
-      ownWrites.reserveKeys(rhythm::awaitPause);
+      if (keysUsed.getAndSet(false)) {
+        ownWrites.reserveKeys(rhythm::awaitPause);
+      }
       settle();
       cache.idle(System.nanoTime());
       return IDLE_MILLIS;
@@ -215,7 +225,10 @@ final class Replication implements AutoCloseable {
       watchers.timings().took(Timings.Step.APPLY, held);
       pace.held(applier.rows() - rowsBefore, held);
       cache.held(held);
-      long pause = Math.max(rhythm.turn(held), rhythm.spacing(parts.applying().pause().toNanos()));
+      boolean alone = !applier.state().writers().mayWrite(parts.self()) && rhythm.isIdle();
+      long pause =
+          Math.max(
+              alone ? 0 : rhythm.turn(held), rhythm.spacing(parts.applying().pause().toNanos()));
       rhythm.leave(pause - applier.freeNanos());
     }
     return 0;
@@ -241,7 +254,12 @@ final class Replication implements AutoCloseable {
   /** This node may stand at a later position. */
   private void decided() {
     parts.waiters().changed();
-    originLoop.wake();
+    ReplicaState before = shownToOrigin;
+    ReplicaState now = applier.state();
+    shownToOrigin = now;
+    if (before == null || origin.isConcernedBy(before, now)) {
+      originLoop.wake();
+    }
     noteTerm();
   }
 

@@ -192,6 +192,10 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     PARTS_SHARE_AN_ENTRY,
     /** The origin captures again only when it has applied that entry. */
     CAPTURE_AFTER_PARTS,
+    /** The oldest transactions of a backlog travel alone only if no later one has their keys. */
+    PREFIX_IS_UNTOUCHED,
+    /** And only if no part has gone before them. */
+    NO_PREFIX_AFTER_PART,
     /** An entry with too many keys to remember makes the node forget all earlier writers. */
     OVERFLOW_FORGETS_WRITERS;
 

@@ -19,6 +19,7 @@ import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.CaptureLimits;
+import dev.marmot.sqlite.CaptureLimits.Prefix;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.LogRow;
@@ -256,9 +257,7 @@ public final class Origin {
         && waiting < options.gatherRows()) {
       return false;
     }
-    CaptureLimits limits = large.limits(from);
-    Optional<CapturedChanges> captured =
-        store.capture(from, joins() ? options.limits().orAll() : limits);
+    Optional<CapturedChanges> captured = store.capture(from, limits(from));
     if (captured.isEmpty()) {
       return large.forget();
     }
@@ -278,6 +277,18 @@ public final class Origin {
     }
     send(unknown ? captured.get().withoutKeyBlocks() : captured.get(), standby, state, now);
     return true;
+  }
+
+  /** A part has rows as later transactions left them, so the rest of the log must follow it. */
+  private CaptureLimits limits(long from) {
+    CaptureLimits split = large.limits(from);
+    if (!joins()) {
+      return split;
+    }
+    boolean behindPart =
+        (flight.awaitsParts() || splitting) && rules.keep(Rule.NO_PREFIX_AFTER_PART);
+    Prefix prefix = rules.keep(Rule.PREFIX_IS_UNTOUCHED) ? Prefix.UNTOUCHED : Prefix.ANY;
+    return options.limits().orAll().orPrefix(behindPart ? Prefix.NEVER : prefix);
   }
 
   private void send(CapturedChanges taken, boolean standby, ReplicaState state, long now) {
@@ -398,6 +409,16 @@ public final class Origin {
   /** Asks for a fence; it is proposed as a change set of this node. Thread-safe. */
   public void propose(Fence fence) {
     proposals.later(now -> fences.add(fence));
+  }
+
+  /** Whether it may have something to do because the node has moved on. Thread-safe. */
+  public boolean isConcernedBy(ReplicaState before, ReplicaState now) {
+    Progress last = progress;
+    return last.inFlight() > 0
+        || !last.ready()
+        || now.minEpochOf(self) != before.minEpochOf(self)
+        || now.lastOf(self).number() != before.lastOf(self).number()
+        || now.writers().number() != before.writers().number();
   }
 
   /** Whether the last step found commits that a standby must not send. */

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -56,6 +57,16 @@ final class WholeTransactionsTest {
     writeBehind(Set.of());
   }
 
+  @Test
+  void backlog_arrivesInStatesThatTheOriginHad() throws Exception {
+    backlogs(Set.of());
+  }
+
+  @Test
+  void backlogOfDistinctRows_isAppliedBeforeAllOfItIsOrdered() throws Exception {
+    assertThat(backlog(1, 0, Set.of())).isGreaterThan(2);
+  }
+
   @ParameterizedTest
   @MethodSource("dev.marmot.node.replication.order.ProtocolRules$Rule#ofLargeTransactions")
   void rule_leftOut_isFound(Rule rule) {
@@ -65,6 +76,7 @@ final class WholeTransactionsTest {
               switch (rule) {
                 case OVERFLOW_FORGETS_WRITERS -> overflow(Set.of(rule));
                 case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
+                case PREFIX_IS_UNTOUCHED, NO_PREFIX_AFTER_PART -> backlogs(Set.of(rule));
                 default -> schedule(1, Set.of(rule));
               }
             });
@@ -98,6 +110,46 @@ final class WholeTransactionsTest {
           assertThat(node.conflicts()).as("seed %d", seed).isEmpty();
         }
       }
+    }
+  }
+
+  private void backlogs(Set<Rule> leftOut) throws Exception {
+    for (long seed = 1; seed <= Long.getLong("schedules", 8); seed++) {
+      var unused = backlog(seed, 2, leftOut);
+    }
+  }
+
+  /**
+   * Transactions of 30 new rows each, of which so many also write an earlier row again.
+   *
+   * @return in how many steps another node got them
+   */
+  private int backlog(long seed, int repeats, Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(seed, ROWS, leftOut)) {
+      String state = "SELECT group_concat(round) FROM t1";
+      int transactions = ROWS / 30;
+      List<List<String>> states = new ArrayList<>(List.of(cluster.plain.query(state)));
+      List<Integer> again = cluster.random.ints(repeats, 1, transactions).boxed().toList();
+      for (int i = 0; i < transactions; i++) {
+        int earlier = again.contains(i) ? 1 + cluster.random.nextInt(30 * i) : 0;
+        cluster.write(
+            1, "UPDATE t1 SET round=%d WHERE (id-1)/30=%d OR id=%d".formatted(i + 1, i, earlier));
+        var unused = cluster.nodes.get(0).store().newestSeq(); // as the commit watch does
+        states.add(cluster.plain.query(state));
+      }
+      Set<List<String>> shown = new HashSet<>();
+      for (int step = 0; step < 60; step++) {
+        cluster.nodes.get(0).send(cluster.now += 50);
+        cluster.logs.commitAll(cluster.random);
+        cluster.nodes.get(0).catchUp();
+        cluster.nodes.get(1).deliver(Integer.MAX_VALUE);
+        while (cluster.nodes.get(1).applier().step(1)) {
+          shown.add(cluster.files.get(1).query(state));
+        }
+      }
+      assertThat(shown).as("seed %d", seed).isSubsetOf(states).contains(states.get(transactions));
+      assertThat(cluster.nodes.get(1).conflicts()).isEmpty();
+      return shown.size();
     }
   }
 

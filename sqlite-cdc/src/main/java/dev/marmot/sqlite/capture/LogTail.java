@@ -1,0 +1,144 @@
+package dev.marmot.sqlite.capture;
+
+import dev.marmot.sqlite.CaptureLimits;
+import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.capture.CaptureTable.Changed;
+import dev.marmot.sqlite.db.Query;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * The keys in the change log that one capture takes, each once, in the order of their newest
+ * changes. Confined to the read transaction of that capture.
+ */
+final class LogTail {
+  /** Each prefix reads all later keys, so a backlog of more change sets travels in parts. */
+  private static final long MOST_CHANGE_SETS = 10;
+
+  private final SchemaTracker<CaptureTable> tracker;
+  private final CaptureLimits limits;
+  private final Map<String, Long> keysWithNull;
+  private final Map<String, Long> largeKeys;
+  private final Map<RowKey, Changed> changed = new LinkedHashMap<>();
+  private long keyBytes;
+  private long newest;
+  private boolean fits = true;
+  private boolean complete = true;
+
+  /** The maps count, by table, the changes that cannot be sent. */
+  LogTail(
+      SchemaTracker<CaptureTable> tracker,
+      CaptureLimits limits,
+      Map<String, Long> keysWithNull,
+      Map<String, Long> largeKeys) {
+    this.tracker = tracker;
+    this.limits = limits;
+    this.keysWithNull = keysWithNull;
+    this.largeKeys = largeKeys;
+  }
+
+  void read(long afterSeq) throws SQLException {
+    tracker.changeLog().tailWithCauses(afterSeq, this::add);
+  }
+
+  Map<RowKey, Changed> changed() {
+    return changed;
+  }
+
+  /** The last change log row that it covers; 0 if there is none. */
+  long newest() {
+    return newest;
+  }
+
+  /** False if there were more keys than one change set takes. */
+  boolean fits() {
+    return fits;
+  }
+
+  /** Whether it ends where a transaction does. */
+  boolean complete() {
+    return complete;
+  }
+
+  /**
+   * Ends with an earlier transaction, unless a later one has written one of the keys before it. The
+   * file then still has their rows as that transaction left them.
+   *
+   * @param commit the last change log row of a transaction
+   * @param last the newest row of the change log
+   */
+  void endAtCommit(OptionalLong commit, long last) throws SQLException {
+    if (commit.isEmpty() || last - newest > MOST_CHANGE_SETS * limits.rows()) {
+      return;
+    }
+    long end = commit.getAsLong();
+    if (limits.prefix() == CaptureLimits.Prefix.UNTOUCHED
+        && (changed.values().stream().anyMatch(key -> key.first() <= end && key.seq() > end)
+            || isWrittenAgain(end))) {
+      return;
+    }
+    changed.values().removeIf(key -> key.seq() > end);
+    newest = end;
+    fits = true;
+    complete = true;
+  }
+
+  /** Whether the rest of the log names a key that was first written up to this row. */
+  private boolean isWrittenAgain(long end) throws SQLException {
+    boolean[] found = {false};
+    ChangeLog log = tracker.changeLog();
+    log.tail(
+        newest,
+        (seq, id, row) -> {
+          CaptureTable table = tracker.tables().withId(id);
+          List<SqliteValue> key = table == null ? List.of() : log.key(row, table.keyArity());
+          if (table != null && !key.contains(SqliteValue.Null.NULL)) {
+            Changed before = changed.get(table.rowKey(key));
+            found[0] = before != null && before.first() <= end;
+          }
+          return !found[0];
+        });
+    return found[0];
+  }
+
+  private boolean add(long seq, long id, ChangeLog.Cause cause, Query.Row row) throws SQLException {
+    if (seq > limits.maxSeq()) {
+      complete = false;
+      return false;
+    }
+    CaptureTable table = tracker.tables().withId(id);
+    if (table != null) {
+      List<SqliteValue> key = tracker.changeLog().key(row, table.keyArity());
+      if (tracker.changeLog().largeKey(row)) {
+        largeKeys.merge(table.name(), 1L, Long::sum);
+      } else if (key.contains(SqliteValue.Null.NULL)) {
+        keysWithNull.merge(table.name(), 1L, Long::sum);
+      } else {
+        RowKey rowKey = table.rowKey(key);
+        // A later change moves the key to the end; the first one tells whether the row is new.
+        Changed before = changed.remove(rowKey);
+        if (before == null && (changed.size() >= limits.rows() || keyBytes > limits.bytes())) {
+          fits = false;
+          complete = false;
+          return false;
+        }
+        keyBytes += before == null ? rowKey.canonical().length : 0;
+        boolean inserted = before == null ? cause.inserted() : before.inserted();
+        boolean resent = cause.resent() && (before == null || before.resent());
+        boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());
+        ChangeLog.Cause begun = before == null ? cause : before.begun();
+        long first = before == null ? seq : before.first();
+        changed.put(
+            rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, begun));
+      }
+    }
+    newest = seq;
+    return true;
+  }
+}
