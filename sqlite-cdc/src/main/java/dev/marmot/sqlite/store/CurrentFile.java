@@ -57,6 +57,10 @@ final class CurrentFile implements AutoCloseable {
     return open;
   }
 
+  boolean isPlaceholder() {
+    return placeholder != null;
+  }
+
   StoreSides sides() {
     return open.sides();
   }

@@ -32,6 +32,7 @@ import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.Declarations;
+import dev.marmot.sqlite.watch.FileStamp;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
@@ -250,6 +251,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
             options.poll(),
             options.name() + "-commit-watch",
             whole -> sides().watch().lookBefore(wake).look(whole));
+  }
+
+  /** Never waits. Empty when it cannot tell, as before the application's file has tables. */
+  public Optional<FileStamp> stamp() {
+    return file.isPlaceholder() ? Optional.empty() : sides().watch().stamp();
   }
 
   /** Keeps the number of this start in the file, durably: one that is set back has another. */

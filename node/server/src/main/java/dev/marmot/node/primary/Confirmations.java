@@ -16,12 +16,15 @@ final class Confirmations {
   private final Replicator replicator;
   private final SqliteReplicaStore store;
   private final WaitingClients clients;
+  private final SharedFlush shared;
   private volatile Supplier<Optional<CompletableFuture<?>>> comparison = Optional::empty;
 
   Confirmations(Replicator replicator, SqliteReplicaStore store, WaitingClients clients) {
     this.replicator = replicator;
     this.store = store;
     this.clients = clients;
+    this.shared =
+        new SharedFlush(store::stamp, replicator::order, () -> replicator.state().position());
   }
 
   void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
@@ -42,9 +45,8 @@ final class Confirmations {
   }
 
   private CompletableFuture<Long> flush(BooleanSupplier receipt) {
-    return replicator
+    return shared
         .order(receipt)
-        .toCompletableFuture()
         .thenCompose(
             position ->
                 comparison
