@@ -46,6 +46,7 @@ public final class Query implements AutoCloseable {
   }
 
   private CoreStatement statement() throws SQLException {
+    StatementCount.add();
     CoreStatement statement = prepared;
     if (statement == null) {
       statement = (CoreStatement) connection.prepareStatement(sql);

@@ -11,6 +11,7 @@ public final class Statements {
   private Statements() {}
 
   public static void execute(Connection connection, String sql) throws SQLException {
+    StatementCount.add();
     try (Statement statement = connection.createStatement()) {
       statement.execute(sql);
     }
@@ -31,6 +32,7 @@ public final class Statements {
 
   /** The first column of the first row; 0 when there is none, or it is NULL. */
   public static long number(Connection connection, String sql) throws SQLException {
+    StatementCount.add();
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(sql)) {
       return rows.next() ? rows.getLong(1) : 0;
@@ -39,6 +41,7 @@ public final class Statements {
 
   /** The first column of the first row; empty when there is none, or it is NULL. */
   public static Optional<String> text(Connection connection, String sql) throws SQLException {
+    StatementCount.add();
     try (Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery(sql)) {
       return rows.next() ? Optional.ofNullable(rows.getString(1)) : Optional.empty();

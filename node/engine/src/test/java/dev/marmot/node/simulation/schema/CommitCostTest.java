@@ -1,0 +1,119 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.db.StatementCount;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The counts of docs/internals/tuning.md#one-commit, with default options. */
+final class CommitCostTest {
+  private static final int COMMITS = 16;
+
+  private final Random random = new Random(1);
+  private final SharedLogs logs = new SharedLogs();
+  private final List<MigratingNode> nodes = new ArrayList<>();
+  @TempDir private Path directory;
+  private SqlFile application;
+  private long now;
+
+  private record Statements(long capture, long ownApply, long apply) {}
+
+  @BeforeEach
+  void start() throws Exception {
+    Path first = directory.resolve("first.db");
+    try (SqlFile file = new SqlFile(first)) {
+      file.run("CREATE TABLE t(id INTEGER PRIMARY KEY, n INT, body TEXT)");
+    }
+    for (int id = 1; id <= 2; id++) {
+      Path file = Files.copy(first, directory.resolve("n" + id + ".db"));
+      MigratingNode node =
+          new MigratingNode(
+                  id,
+                  file,
+                  logs,
+                  new MigrationsTrial.QuickClock(),
+                  new SchemaPace(Duration.ZERO),
+                  new RandomApplication(id, file, random, false, line -> {}))
+              .withoutPowerLosses()
+              .withKeyBlocks()
+              .withWholeTransactions()
+              .merging(true);
+      nodes.add(node);
+      node.start();
+      node.send(now);
+    }
+    logs.commitAll(random);
+    nodes.forEach(MigratingNode::catchUp);
+    application = new SqlFile(directory.resolve("n1.db"));
+    var unused = replicate("INSERT INTO t(n) VALUES(0)");
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    application.close();
+    for (MigratingNode node : nodes) {
+      node.close();
+    }
+  }
+
+  private Statements replicate(String sql) throws SQLException {
+    long capture = 0;
+    long ownApply = 0;
+    long apply = 0;
+    for (int i = 0; i < COMMITS; i++) {
+      application.run(sql);
+      capture += statements(() -> nodes.get(0).send(now += 10));
+      logs.commitAll(random);
+      nodes.forEach(node -> node.deliver(Integer.MAX_VALUE));
+      ownApply += statements(nodes.get(0)::step);
+      apply += statements(nodes.get(1)::step);
+    }
+    return new Statements(capture / COMMITS, ownApply / COMMITS, apply / COMMITS);
+  }
+
+  private static long statements(Runnable step) {
+    long before = StatementCount.ofThisThread();
+    step.run();
+    return StatementCount.ofThisThread() - before;
+  }
+
+  @Test
+  void insert_runsAFixedNumberOfStatements() throws SQLException {
+    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(39, 0, 39));
+  }
+
+  @Test
+  void update_runsAFixedNumberOfStatements() throws SQLException {
+    assertThat(replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)"))
+        .isEqualTo(new Statements(38, 0, 37));
+  }
+
+  @Test
+  void commit_syncsTheOriginsLogOnce() throws Exception {
+    Path events = directory.resolve("syncs.jfr");
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      var unused = replicate("INSERT INTO t(n) VALUES(0)");
+      syncs.stop();
+      syncs.dump(events);
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .hasSize(COMMITS)
+        .allSatisfy(event -> assertThat(event.getString("path")).endsWith("n1.db-wal"));
+  }
+}
