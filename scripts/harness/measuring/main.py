@@ -4,13 +4,13 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, disk, distance, feed, join, large, merging, modes, pause, pure, restore, scale, schema,
-               search, speed, sweeps, tables, unchanged)
+from . import (answers, busy, disk, distance, durable, feed, join, large, merging, modes, pause, pure, restore, scale,
+               schema, search, speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
-                "search": search, "merging": merging, "modes": modes}
+                "search": search, "merging": merging, "modes": modes, "durable": durable}
 
 
 def measurement(name):
@@ -34,6 +34,7 @@ Measures clusters on this machine and prints the figures with their targets.
 
   speed  starts, latency of one-row commits, throughput of a bulk load (the default)
   modes  latency, throughput, CPU time and memory, with default options and with one primary (Linux)
+  durable writes and reads of a small web application behind the proxy (Linux)
   large  one transaction of a million rows into a table with four indexes, under load
   join   a node without a file joins a cluster with a database of 1 GiB, under load
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
@@ -64,13 +65,13 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
                       help=f"schema: leave out one of {', '.join(schema.CHANGES)}")
     made.add_argument("--against", type=existing_file, metavar="JAR",
-                      help=f"modes; merging; schema ({', '.join(schema.COMPARED)}): run this build too")
+                      help=f"modes; durable; merging; schema ({', '.join(schema.COMPARED)}): run this build too")
     made.add_argument("--postgres", action="store_true",
-                      help="modes: run PostgreSQL's logical replication too (needs Debian's package postgresql)")
+                      help="modes, durable: run PostgreSQL too (needs Debian's package postgresql)")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,
-                      help="pause: how often each leader falls silent; modes, --against: runs of each cluster"
+                      help="pause: how often each leader falls silent; modes, durable, --against: runs of each cluster"
                            " (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
@@ -80,10 +81,12 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")
     options = made.parse_args(words)
     options.what = options.what or [speed]
-    if options.against and (not {schema, merging, modes} & set(options.what) or options.rounds < 1):
-        made.error("--against needs the measurement modes, schema or merging, and at least one round")
+    if options.against and (not {schema, merging, modes, durable} & set(options.what) or options.rounds < 1):
+        made.error("--against needs the measurement modes, durable, schema or merging, and at least one round")
     if modes in options.what and (min(options.rounds, options.rows) < 1 or options.commits < 3):
         made.error("modes needs at least one round, one row and three commits")
+    if durable in options.what and options.rounds < 1:
+        made.error("durable needs at least one round")
     if merging in options.what and not options.against:
         made.error("merging needs --against")
     if "ADD COLUMN" in options.without and "a rebuild" not in options.without and options.against:

@@ -1,28 +1,31 @@
 """The table of docs/reference/performance.md#latency-and-throughput: both modes beside PostgreSQL and another build."""
 import argparse
 import contextlib
+import multiprocessing
 import os
 import random
-import sqlite3
 import statistics
 import time
-import urllib.error
 from multiprocessing.synchronize import Event
-from typing import Callable, Mapping, Sequence, TypeVar
+from typing import Callable, Sequence
 
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..node import Node, wait
-from . import report
 from .postgres import Postgres, Server, Session
 from .schema import launcher_of
+from .turns import PRIMARY, Database, Figures, alternate, connect, cpu_seconds, make_primary
 
-PRIMARY = "--writers=primary"
 MODES: dict[str, list[str]] = {"default options": [], "one primary": [PRIMARY]}
 SCHEMA = """
 CREATE TABLE single(id INTEGER PRIMARY KEY, origin INTEGER, began REAL, body TEXT);
 CREATE INDEX single_by_origin ON single(origin, began);
 CREATE TABLE bulk(id INTEGER PRIMARY KEY, name TEXT, n INTEGER, body TEXT);
+CREATE TABLE indexed(id INTEGER PRIMARY KEY, name TEXT, body TEXT);
+"""
+INDEXED_ROWS = """
+WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 100000)
+INSERT INTO indexed SELECT i, printf('name %x', i*2654435761%4294967296), printf('%.100c', 'x') FROM n;
 """
 BODY = "x" * 100
 COMMITS_PER_SECOND = 100
@@ -31,33 +34,11 @@ POLL_SECONDS = 0.0005
 IDLE_SECONDS = 30
 CPU_SAMPLE_SECONDS = 10
 
-Figures = dict[str, float]
 Member = Node | Server
-Database = sqlite3.Connection | Session
-T = TypeVar("T")
-
-
-def _connect(address: str) -> contextlib.closing[Database]:
-    db: Database
-    if address.startswith("host="):
-        db = Session(address)
-    else:
-        db = sqlite3.connect(address, timeout=60, isolation_level=None)
-        db.execute("PRAGMA synchronous=NORMAL")
-    return contextlib.closing(db)
-
-
-def _cpu_seconds(nodes: Sequence[Node]) -> float:
-    """The mean CPU time that the nodes have used since they started."""
-    ticks = 0
-    for node in nodes:
-        with open(f"/proc/{node.process.pid}/stat", encoding="utf-8") as stat:
-            ticks += sum(map(int, stat.read().rpartition(")")[2].split()[11:13]))
-    return ticks / os.sysconf("SC_CLK_TCK") / len(nodes)
 
 
 def _commit_at_random(address: str, origin: int, stop: Event, commits: int, rate: float) -> None:
-    with _connect(address) as db:
+    with connect(address) as db:
         due = time.monotonic()
         for _ in range(commits):
             due += random.expovariate(rate)
@@ -73,7 +54,7 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
     arrivals: list[tuple[float, float]] = []
     with Applications(writers, _commit_at_random, each, COMMITS_PER_SECOND / len(writers)), \
             contextlib.ExitStack() as stack:
-        files = {member: stack.enter_context(_connect(member.db)) for member in members}
+        files = {member: stack.enter_context(connect(member.db)) for member in members}
 
         def all_arrived() -> bool:
             for (writer, reader), after in newest.items():
@@ -85,6 +66,13 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
 
         wait(all_arrived, "the single rows", 120 + commits / COMMITS_PER_SECOND, POLL_SECONDS)
     return list(dict(arrivals).values())  # Keeps the later of each row's two arrivals.
+
+
+def _cpu_per_commit(nodes: Sequence[Node], commits: int) -> float:
+    """Milliseconds, at half the usual rate."""
+    before = cpu_seconds(nodes)
+    _commit_at_random(nodes[0].db, 0, multiprocessing.Event(), commits, COMMITS_PER_SECOND / 2)
+    return 1000 * (cpu_seconds(nodes) - before) / commits
 
 
 def _percentiles(name: str, samples: list[float]) -> Figures:
@@ -110,7 +98,7 @@ def _rows_per_second(members: Sequence[Member], write: Callable[[Database, Seque
                      rows: Sequence[int]) -> float:
     """Writes on the first member. The last transaction must write the row with the largest key."""
     with contextlib.ExitStack() as stack:
-        origin, *others = (stack.enter_context(_connect(member.db)) for member in members)
+        origin, *others = (stack.enter_context(connect(member.db)) for member in members)
         began = time.monotonic()
         for first in range(0, len(rows), ROWS_PER_TRANSACTION):
             write(origin, rows[first:first + ROWS_PER_TRANSACTION])
@@ -125,25 +113,44 @@ def _rows_per_second(members: Sequence[Member], write: Callable[[Database, Seque
 
 def _loads(members: Sequence[Member], options: argparse.Namespace) -> Figures:
     nodes = [member for member in members if isinstance(member, Node)]
-    cpu_before = _cpu_seconds(nodes) if nodes else 0
     figures = _percentiles("latency, one writer", _latencies(members, members[:1], options.commits))
     if nodes:
-        figures["CPU time per commit and node, ms"] = 1000 * (_cpu_seconds(nodes) - cpu_before) / options.commits
+        figures["CPU time per commit and node, ms"] = _cpu_per_commit(nodes, options.commits // 2)
     writers: Sequence[Member] = nodes
     if not nodes or PRIMARY in nodes[0].options:
         writers = [Server(members[0].db, number) for number in (1, 2, 3)]
     figures |= _percentiles("latency, three writers", _latencies(members, writers, options.commits))
     figures["inserts/s"] = _rows_per_second(members, _insert, range(options.rows))
-    with _connect(members[0].db) as db:
+    with connect(members[0].db) as db:
         keys = [key for key, in db.execute("SELECT id FROM bulk WHERE n=0 ORDER BY id")]
     figures["updates/s"] = _rows_per_second(members, _update, keys)
     return figures
 
 
+def _index(nodes: list[Node]) -> Figures:
+    """The writer's own CPU time is that of a plain file: no trigger runs."""
+    with connect(nodes[0].db) as db, connect(nodes[1].db) as second, connect(nodes[2].db) as third:
+
+        def change(sql: str, indexes: int) -> float:
+            began = time.process_time()
+            db.execute(sql)
+            took = time.process_time() - began
+            wait(lambda: all(len(it.execute("SELECT 1 FROM sqlite_schema WHERE name='by_name'").fetchall()) == indexes
+                             for it in (second, third)), "the schema change")
+            nodes[0].ask("/api/v1/barrier", 60, "POST")
+            return took
+
+        before = cpu_seconds(nodes[1:])
+        plain = change("CREATE INDEX by_name ON indexed(name)", 1)
+        receiver = cpu_seconds(nodes[1:]) - before
+        change("DROP INDEX by_name", 0)
+    return {"CREATE INDEX, CPU time of another node, s": receiver, "the same, times a plain file": receiver / plain}
+
+
 def _idle(nodes: list[Node]) -> Figures:
-    cpu_before = _cpu_seconds(nodes)
+    cpu_before = cpu_seconds(nodes)
     time.sleep(CPU_SAMPLE_SECONDS)
-    return {"idle CPU per node, % of a core": 100 * (_cpu_seconds(nodes) - cpu_before) / CPU_SAMPLE_SECONDS,
+    return {"idle CPU per node, % of a core": 100 * (cpu_seconds(nodes) - cpu_before) / CPU_SAMPLE_SECONDS,
             "idle memory of the largest node, MiB": max(node.memory() for node in nodes)}
 
 
@@ -153,27 +160,6 @@ def _restart(nodes: list[Node]) -> Figures:
     nodes[-1].start()
     Cluster(nodes).await_ready(nodes[-1])
     return {"ready after kill -9, s": time.monotonic() - began}
-
-
-def _is_primary(node: Node) -> bool:
-    try:
-        node.ask("/primary")
-    except urllib.error.HTTPError as refusal:
-        if refusal.code != 503:
-            raise
-        return False
-    return True
-
-
-def _alternate(systems: Mapping[str, T], rounds: int, measure: Callable[[T], Figures]) -> None:
-    """Measures the systems in turn, and reports the median and the range of each figure."""
-    results = [{name: measure(systems[name]) for name in list(systems)[::-1 if number % 2 else 1]}
-               for number in range(rounds)]
-    for figure in next(iter(results[0].values())):
-        for name in systems:
-            if values := [result[name][figure] for result in results if figure in result[name]]:
-                report(f"{figure}: {name}",
-                       f"{statistics.median(values):,.1f} ({min(values):,.1f} to {max(values):,.1f})")
 
 
 def _clusters(home: str, options: argparse.Namespace) -> dict[str, list[Node]]:
@@ -192,19 +178,18 @@ def run(home: str, options: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         everything = stack.enter_context(Cluster([node for nodes in clusters.values() for node in nodes]))
         for node in everything.nodes:
-            node.create(SCHEMA)
+            node.create(SCHEMA + INDEXED_ROWS)
         everything.start()
-        primary = clusters["one primary"][0]
-        primary.tell("primary", "move", str(primary.number))
-        wait(lambda: _is_primary(primary), "node 1 to be the primary")
+        make_primary(clusters["one primary"][0])
         systems: dict[str, Sequence[Member]] = dict(clusters)
         if options.postgres:
             systems["PostgreSQL"] = stack.enter_context(Postgres(SCHEMA)).servers
         for members in systems.values():
             _loads(members, options)
-        _alternate(systems, options.rounds, lambda members: _loads(members, options))
+        alternate(systems, options.rounds, lambda members: _loads(members, options))
+        alternate(clusters, options.rounds, _index)
         time.sleep(IDLE_SECONDS)
-        _alternate(clusters, 1, _idle)
-        _alternate(clusters, options.rounds, _restart)
+        alternate(clusters, 1, _idle)
+        alternate(clusters, options.rounds, _restart)
         for nodes in clusters.values():
             nodes[0].tell("verify")

@@ -1,4 +1,5 @@
-"""PostgreSQL's logical replication, with one publisher and two subscribers, as the peer of a cluster."""
+"""Three PostgreSQL servers, of which the first takes all writes, as the peer of a cluster."""
+import contextlib
 import glob
 import importlib
 import os
@@ -44,9 +45,11 @@ class Session:
 
 
 class Postgres:
-    """A context in which three servers run with default durability. The first one takes all writes."""
+    """A context in which three servers run with default durability."""
 
-    def __init__(self, schema: str) -> None:
+    def __init__(self, schema: str, synchronous: bool = False) -> None:
+        """synchronous: streaming replication whose commits wait for one standby, in place of logical replication."""
+        self.synchronous = synchronous
         found = sorted(glob.glob("/usr/lib/postgresql/*/bin/initdb"))
         if not found:
             raise RuntimeError("cannot measure PostgreSQL: it is not installed; run apt-get install postgresql")
@@ -68,6 +71,8 @@ class Postgres:
                 shutil.chown(self.home, "postgres")
             for number, port in enumerate(free_ports(3), 1):
                 self._start(number, port)
+            if self.synchronous:
+                self._await_a_standby()
         except BaseException:
             self.__exit__()
             raise
@@ -75,21 +80,34 @@ class Postgres:
 
     def _start(self, number: int, port: int) -> None:
         data = str(number)
-        self._run("initdb", "--auth=trust", "--username=postgres", "--no-sync", data)
+        if self.synchronous and number > 1:
+            self._run("pg_basebackup", "-D", data, "-R", "--checkpoint=fast", "-d",
+                      f"{self.servers[0].db} application_name=s{number}")
+        else:
+            self._run("initdb", "--auth=trust", "--username=postgres", "--no-sync", data)
         self._run("pg_ctl", "-D", data, "-l", f"{data}.log", "start",
                   "-o", f"-h 127.0.0.1 -p {port} -k {self.home} -c wal_level=logical -c autovacuum=off")
         self.started.append(data)
         self.servers.append(Server(f"host=127.0.0.1 port={port} user=postgres", number))
-        session = Session(self.servers[-1].db)
-        session.execute(self.schema.replace("INTEGER PRIMARY KEY", "BIGSERIAL PRIMARY KEY").replace("REAL", "FLOAT8"))
-        if number == 1:
-            session.execute("CREATE PUBLICATION everything FOR ALL TABLES")
-        else:
-            session.execute(f"CREATE SUBSCRIPTION s{number} CONNECTION '{self.servers[0].db}' PUBLICATION everything"
-                            " WITH (copy_data=false)")
-            wait(lambda: session.execute("SELECT 1 FROM pg_stat_subscription WHERE received_lsn NOTNULL").fetchall(),
-                 "the subscription")
-        session.close()
+        if self.synchronous and number > 1:
+            return
+        with contextlib.closing(Session(self.servers[-1].db)) as session:
+            session.execute(
+                self.schema.replace("INTEGER PRIMARY KEY", "BIGSERIAL PRIMARY KEY").replace("REAL", "FLOAT8"))
+            if number == 1:
+                session.execute("CREATE PUBLICATION everything FOR ALL TABLES")
+            else:
+                session.execute(f"CREATE SUBSCRIPTION s{number} CONNECTION '{self.servers[0].db}'"
+                                " PUBLICATION everything WITH (copy_data=false)")
+                wait(lambda: session.execute("SELECT 1 FROM pg_stat_subscription WHERE received_lsn NOTNULL")
+                     .fetchall(), "the subscription")
+
+    def _await_a_standby(self) -> None:
+        with contextlib.closing(Session(self.servers[0].db)) as session:
+            session.execute("ALTER SYSTEM SET synchronous_standby_names = 'ANY 1 (s2, s3)'")
+            session.execute("SELECT pg_reload_conf()")
+            wait(lambda: len(session.execute("SELECT 1 FROM pg_stat_replication WHERE sync_state='quorum'")
+                             .fetchall()) == 2, "both standbys")
 
     def __exit__(self, *_: object) -> None:
         for data in self.started:
