@@ -438,10 +438,9 @@ final class SqliteMerging implements MergeTarget {
 
   private Remembered remember(TableWriter table) {
     Map<RowKey, RowImage> rows = new HashMap<>();
-    for (RowImage row : ask(all -> Optional.of(all.all(covered))).orElse(Map.of()).values()) {
-      if (!row.tombstone()
-          && state.isValid(row.keyHash())
-          && row.table().equals(table.schema().name())) {
+    String name = table.schema().name();
+    for (RowImage row : ask(all -> Optional.of(all.of(name, covered))).orElse(Map.of()).values()) {
+      if (!row.tombstone() && state.isValid(row.keyHash())) {
         rows.put(table.rowKey(row.key()), row);
       }
     }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,11 +121,23 @@ public final class RememberedRows {
 
   /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */
   public Map<Long, RowImage> all(long maxSeq) throws SQLException {
+    return ofTables(number -> true, maxSeq);
+  }
+
+  /** The same for one table; no image of another one is unpacked. */
+  public Map<Long, RowImage> of(String table, long maxSeq) throws SQLException {
+    long wanted = view.number(table);
+    return ofTables(number -> number == wanted, maxSeq);
+  }
+
+  private Map<Long, RowImage> ofTables(LongPredicate wanted, long maxSeq) throws SQLException {
     return images.locked(
         () -> {
           Map<Long, RowImage> rows = new HashMap<>();
+          Map<TrackedTable, Long> numbers = new HashMap<>();
           for (KeyHistory history : versions.all()) {
-            TrackedTable table = versions.table(view, view.number(history.table().schema()));
+            long number = numbers.computeIfAbsent(history.table(), it -> view.number(it.schema()));
+            TrackedTable table = wanted.test(number) ? versions.table(view, number) : null;
             if (table != null && history.newest() > maxSeq) {
               history.declaredAs(table);
               Optional.ofNullable(history.at(maxSeq))
