@@ -38,7 +38,6 @@ public final class Extensions {
   public static void add(List<Path> libraries) {
     for (Path given : libraries) {
       Path library = given.toAbsolutePath().normalize();
-      NativeLibrary.load();
       try (Connection memory = connect(":memory:")) {
         load(memory, List.of(library));
       } catch (SQLException e) {
@@ -94,6 +93,7 @@ public final class Extensions {
 
   /** A connection with the driver's default settings and all extensions. */
   public static Connection connect(String file) throws SQLException {
+    NativeLibrary.load();
     return loadInto(DriverManager.getConnection("jdbc:sqlite:" + file));
   }
 

@@ -10,6 +10,7 @@ public final class ImmutableFile {
   private ImmutableFile() {}
 
   public static Connection connect(Path path) throws SQLException {
+    NativeLibrary.load();
     SQLiteConfig config = DatabaseFile.settings();
     config.setReadOnly(true);
     return Extensions.loadInto(config.createConnection("jdbc:sqlite:" + uri(path)));
