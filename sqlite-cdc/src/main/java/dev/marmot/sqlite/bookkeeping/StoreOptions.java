@@ -9,6 +9,7 @@ import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
  * @param conflictRows most rows of the conflict log, which may change; the oldest go
  * @param poll how often the file is looked at when the file system reports no change
  * @param clock tells the time that held rows and conflicts bear
+ * @param steadyClock measures waits, so it must not jump when the time of day is set
  * @param staging directory in which snapshots are made; empty is the directory of the file
  * @param maxRowBytes rows with more bytes of values are not sent, and never read whole
  * @param keysOf the node whose own keys SQLite is to choose (docs/concepts/keys.md#key-blocks);
@@ -40,6 +42,7 @@ public record StoreOptions(
     IntSupplier conflictRows,
     Duration poll,
     InstantSource clock,
+    InstantSource steadyClock,
     Optional<Path> staging,
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
@@ -64,7 +67,7 @@ public record StoreOptions(
     }
   }
 
-  /** Options that make snapshots in the directory of the file. */
+  /** Options that make snapshots in the directory of the file, with one clock for all. */
   public StoreOptions(
       String name, TablePatterns excluded, int conflictRows, Duration poll, InstantSource clock) {
     this(
@@ -72,6 +75,7 @@ public record StoreOptions(
         excluded,
         () -> conflictRows,
         poll,
+        clock,
         clock,
         Optional.empty(),
         DEFAULT_MAX_ROW_BYTES,
@@ -84,6 +88,10 @@ public record StoreOptions(
   /** The same, but snapshots are made in this directory. */
   public StoreOptions withStaging(Path directory) {
     return with(next -> next.staging = Optional.of(directory));
+  }
+
+  public StoreOptions withSteadyClock(InstantSource steady) {
+    return with(next -> next.steadyClock = steady);
   }
 
   /** The same with other excluded tables. */
@@ -128,11 +136,12 @@ public record StoreOptions(
 
   public static StoreOptions defaults(String name) {
     return new StoreOptions(
-        name,
-        TablePatterns.NONE,
-        DEFAULT_CONFLICT_ROWS,
-        Duration.ofSeconds(1),
-        InstantSource.system());
+            name,
+            TablePatterns.NONE,
+            DEFAULT_CONFLICT_ROWS,
+            Duration.ofSeconds(1),
+            InstantSource.system())
+        .withSteadyClock(() -> Instant.EPOCH.plusNanos(System.nanoTime()));
   }
 
   /** True, except in the simulation. */
@@ -170,6 +179,7 @@ public record StoreOptions(
         next.conflictRows,
         poll,
         clock,
+        next.steadyClock,
         next.staging,
         next.maxRowBytes,
         next.keysOf,
@@ -182,6 +192,7 @@ public record StoreOptions(
   private final class Builder {
     private TablePatterns excluded = excluded();
     private IntSupplier conflictRows = conflictRows();
+    private InstantSource steadyClock = steadyClock();
     private Optional<Path> staging = staging();
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();

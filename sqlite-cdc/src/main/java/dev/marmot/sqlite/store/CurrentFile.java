@@ -186,7 +186,7 @@ final class CurrentFile implements AutoCloseable {
   }
 
   private void moveFrom(Placeholder from) throws SQLException, IOException {
-    new FirstTables(from.database()).awaitQuiet(options.clock());
+    new FirstTables(from.database()).awaitQuiet(options.steadyClock());
     // The placeholder's write lock keeps the applier out. It looks for a move when it gets the
     // lock.
     try (Connection locked = new DatabaseFile(from.file(), LOCK_WAIT).connect()) {

@@ -188,7 +188,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   /** For how long the schema has not been the known one; zero when it is. */
   public Duration changingFor() {
     Quiet seen = quiet;
-    return seen == null ? Duration.ZERO : Duration.between(seen.begun(), options.clock().instant());
+    return seen == null
+        ? Duration.ZERO
+        : Duration.between(seen.begun(), options.steadyClock().instant());
   }
 
   /**
@@ -288,7 +290,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   /** Whether the changed schema has stood still for long enough. */
   private boolean isQuiet(Header now) throws SQLException {
-    Instant time = options.clock().instant();
+    Instant time = options.steadyClock().instant();
     Quiet seen = quiet;
     if (seen == null || !seen.header().equals(now)) {
       TableDefinitions read = TableDefinitions.read(connection);

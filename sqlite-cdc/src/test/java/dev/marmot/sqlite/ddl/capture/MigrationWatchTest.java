@@ -279,4 +279,14 @@ class MigrationWatchTest {
     assertThat(file.looksSettledAfter(Duration.ofMillis(400))).isTrue();
     assertThat(file.news()).hasSize(251);
   }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1})
+  void clockJump_neitherEndsNorProlongsTheWait(int hours) throws SQLException {
+    file.run("CREATE INDEX i ON t(a)");
+    assertThat(file.looksSettledAfter(Duration.ZERO)).isFalse();
+    file.jump = Duration.ofHours(hours);
+    assertThat(file.looksSettledAfter(WatchedFile.GAP.dividedBy(2))).isFalse();
+    assertThat(file.looksSettledAfter(WatchedFile.GAP)).isTrue();
+  }
 }

@@ -47,12 +47,17 @@ final class WatchedFile implements AutoCloseable {
   final Path path;
   MigrationWatch watch;
 
+  /** Of the time of day. */
+  Duration jump = Duration.ZERO;
+
   private final DatabaseFile file;
   private final Connection following;
   private Instant now = Instant.EPOCH;
   private long sent;
   private final StoreOptions options =
-      new StoreOptions("test", TablePatterns.NONE, 1, Duration.ofSeconds(1), () -> this.now)
+      new StoreOptions(
+              "test", TablePatterns.NONE, 1, Duration.ofSeconds(1), () -> this.now.plus(this.jump))
+          .withSteadyClock(() -> this.now)
           .withSchema(new SchemaPace(GAP))
           .withKeysOf(new KeyOwner(2, Set.of()));
   private int changes;
