@@ -31,6 +31,16 @@ final class Confirmations {
     comparison = leftOutRows;
   }
 
+  /** Runs a wait as a client's, so that a series of migrations cannot hold it up for long. */
+  void asClient(Runnable wait) {
+    clients.add();
+    try {
+      wait.run();
+    } finally {
+      clients.remove(false);
+    }
+  }
+
   /** For the commits from now on. */
   WriteAccess.Receipt begin() {
     BooleanSupplier receipt = replicator.receipt();

@@ -131,7 +131,9 @@ final class Handover {
 
   private void closeAndSend(Duration limit) {
     role.release(LONGEST, true);
-    get(role.gate.written(), limit, "the application has not ended its write transaction");
+    confirmations.asClient(
+        () ->
+            get(role.gate.written(), limit, "the application has not ended its write transaction"));
     send(limit);
     checkNothingHeldBack();
   }
@@ -187,8 +189,17 @@ final class Handover {
                 .count();
   }
 
+  /** For what this node has to apply; what looks like a rebuild can delay that by ten seconds. */
+  void awaitApplied(BooleanSupplier done, String otherwise) {
+    confirmations.asClient(() -> await(done, SEND, otherwise));
+  }
+
   static void await(BooleanSupplier done, String otherwise) {
-    long deadline = Lease.now() + TAKE_OVER.toMillis();
+    await(done, TAKE_OVER, otherwise);
+  }
+
+  private static void await(BooleanSupplier done, Duration limit, String otherwise) {
+    long deadline = Lease.now() + limit.toMillis();
     while (!done.getAsBoolean()) {
       if (Lease.now() > deadline || Thread.currentThread().isInterrupted()) {
         throw new ControlException(

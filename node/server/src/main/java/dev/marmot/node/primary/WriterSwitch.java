@@ -134,7 +134,7 @@ final class WriterSwitch {
 
   private void begin(WriterTerm term, WriterChoice choice) {
     AtomicLong proposeAt = new AtomicLong();
-    Handover.await(
+    handover.awaitApplied(
         () -> {
           if (Lease.now() >= proposeAt.get()) {
             proposeAt.set(Lease.now() + PROPOSE_AGAIN_MILLIS);
