@@ -142,6 +142,10 @@ public enum MergeRule {
   WHOLE_REPAIRS_ARE_DROPPED,
   /** Its own file would show the repair in place of that write until the repair is ordered. */
   PENDING_REPAIRS_YIELD,
+  /** The row that a repair has yielded to would lose against a later claim, and both be undone. */
+  YIELDED_REPAIRS_CLAIM_NOTHING,
+  /** Orphans would stay where a node's change set is ordered after it has become the primary. */
+  NEW_PRIMARY_REPAIRS,
   /**
    * Two nodes that undo different rows of one collision would undo each other's repairs for ever.
    */

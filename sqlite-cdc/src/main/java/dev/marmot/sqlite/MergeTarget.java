@@ -17,6 +17,12 @@ public interface MergeTarget {
   /** The same, but a copy gives the answer that its node gives at that position. */
   boolean policyMerges(String table);
 
+  /**
+   * This node has become the only writer since it captured the next change set. Its tables merge
+   * for the rest of the transaction, since no other node can repair what that change set leaves.
+   */
+  void mergeAsPrimary();
+
   /** Whether the file is a copy: nothing is sent from it. */
   boolean isCopy();
 

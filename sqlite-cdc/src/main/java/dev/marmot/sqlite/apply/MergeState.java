@@ -63,6 +63,7 @@ public final class MergeState {
   private final List<RenumberedRow> renumbered = new ArrayList<>();
   private long covered;
   private boolean invalidates;
+  private boolean repairsAsPrimary;
 
   MergeState(
       Connection connection,
@@ -98,6 +99,7 @@ public final class MergeState {
     covered = memory.state().newestOwnSeq();
     warnings.clear();
     invalidates = false;
+    repairsAsPrimary = false;
     if (newest.isPresent() && images != null && images.isActive()) {
       images.scan(view(), newest.getAsLong());
     }
@@ -131,6 +133,15 @@ public final class MergeState {
 
   boolean isActive() {
     return images != null && images.isActive();
+  }
+
+  /** Whether this file repairs the conflicts that it meets. */
+  boolean repairs() {
+    return isActive() || repairsAsPrimary;
+  }
+
+  void repairAsPrimary() {
+    repairsAsPrimary = images != null && options.keeps(MergeRule.NEW_PRIMARY_REPAIRS);
   }
 
   boolean merges(String table) {

@@ -53,7 +53,7 @@ record SqliteForeignKeys(
 
   @Override
   public boolean any() {
-    return state().isActive() && !keys().isEmpty();
+    return state().repairs() && !keys().isEmpty();
   }
 
   @Override

@@ -68,7 +68,12 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean merges(String table) {
-    return state.isActive() && state.merges(table);
+    return state.repairs() && state.merges(table);
+  }
+
+  @Override
+  public void mergeAsPrimary() {
+    state.repairAsPrimary();
   }
 
   @Override

@@ -189,6 +189,16 @@ final class Handover {
                 .count();
   }
 
+  /** Resolves this node's conflicts with the writes up to a position. Its application goes on. */
+  void merge(long position) {
+    confirmations.asClient(
+        () ->
+            get(
+                confirmations.merged(position),
+                SEND.multipliedBy(2),
+                "node %d has not applied the other nodes' last commits".formatted(role.self)));
+  }
+
   /** For what this node has to apply; what looks like a rebuild can delay that by ten seconds. */
   void awaitApplied(BooleanSupplier done, String otherwise) {
     confirmations.asClient(() -> await(done, SEND, otherwise));

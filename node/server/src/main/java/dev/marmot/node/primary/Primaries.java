@@ -156,7 +156,9 @@ public final class Primaries implements WriteAccess, AutoCloseable {
         .handle(
             (done, failure) -> {
               PrimaryOrderReply.Builder reply =
-                  PrimaryOrderReply.newBuilder().setTerm(voter.known().term());
+                  PrimaryOrderReply.newBuilder()
+                      .setTerm(voter.known().term())
+                      .setPosition(confirmations.newestPosition());
               if (failure != null) {
                 ControlException fault = Faults.of(failure);
                 reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());

@@ -5,6 +5,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.proto.v1.Candidate;
 import dev.marmot.proto.v1.PrimaryOrder;
+import dev.marmot.proto.v1.PrimaryOrderReply;
 import dev.marmot.proto.v1.WriterChoice;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
@@ -59,7 +60,10 @@ final class WriterSwitch {
       Handover.await(
           () -> role.lease.usable() > 0 || role.term().number() != term.number(),
           "no majority grants the lease");
-      stop(stopping, term);
+      if (!stopping.isEmpty()) {
+        // A single writer sends whole rows, which would displace the rows that they conflict with.
+        handover.merge(stop(stopping, term));
+      }
       if (stopsItself) {
         handover.stopWrites();
       }
@@ -102,19 +106,24 @@ final class WriterSwitch {
     return all.keySet().stream().filter(node -> !away.contains(node)).toList();
   }
 
-  private void stop(List<Integer> nodes, WriterTerm term) {
+  /** Returns a position that their commits precede. */
+  private long stop(List<Integer> nodes, WriterTerm term) {
     PrimaryOrder stop = PrimaryOrder.newBuilder().setStopWrites(term.number()).build();
+    List<CompletableFuture<PrimaryOrderReply>> replies =
+        nodes.stream().map(node -> ask(node, stop, Handover.LONGEST)).toList();
     Handover.get(
-        CompletableFuture.allOf(
-            nodes.stream()
-                .map(node -> order(node, stop, Handover.LONGEST))
-                .toArray(CompletableFuture<?>[]::new)),
+        CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new)),
         Handover.LONGEST,
         "another node cannot end its writes");
+    return replies.stream().mapToLong(reply -> reply.join().getPosition()).max().orElse(0);
   }
 
   /** Has a node take a step, and fails as that step does. Completes with its newest term. */
   CompletableFuture<Long> order(int node, PrimaryOrder order, Duration limit) {
+    return ask(node, order, limit).thenApply(PrimaryOrderReply::getTerm);
+  }
+
+  private CompletableFuture<PrimaryOrderReply> ask(int node, PrimaryOrder order, Duration limit) {
     return LeaseCalls.ORDER
         .call(raft.to(new NodeId(node)), order, limit)
         .handle(
@@ -128,7 +137,7 @@ final class WriterSwitch {
               } else if (!reply.getError().isEmpty()) {
                 throw new ControlException(Kind.valueOf(reply.getKind()), reply.getError());
               }
-              return reply.getTerm();
+              return reply;
             });
   }
 

@@ -1,20 +1,25 @@
 package dev.marmot.node.primary;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.SetWritersRequest;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -52,6 +57,86 @@ final class WriterSwitchTest {
         assertThat(switched.join().getWriters()).isEqualTo("primary");
       }
     }
+  }
+
+  @Test
+  void switchToAPrimary_firstUndoesItsWriteThatHadNotSeenAnother() throws Exception {
+    String bootstrap = LocalPorts.choose(2).bootstrap(2);
+    try (Connection one = users(1);
+        Connection two = users(2);
+        RunningNode first = start(1, bootstrap);
+        RunningNode second = start(2, bootstrap)) {
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> barrier(first));
+      execute(two, "BEGIN IMMEDIATE");
+      execute(one, "UPDATE user SET name='x' WHERE id=1");
+      CompletableFuture<PrimaryReply> switched = setWriters(second, "primary");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> execute(one, "UPDATE user SET name=name WHERE id=3"))
+                      .hasMessageContaining("cannot write"));
+      Thread.sleep(1000); // lets a term that does not wait be ordered first
+      execute(two, "UPDATE user SET name='x' WHERE id=2");
+      execute(two, "COMMIT");
+
+      assertThat(switched.join().getWriters()).isEqualTo("primary");
+      assertThat(names(two)).isEqualTo("x,b,c");
+      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> barrier(first));
+      assertThat(List.of(names(one), names(two))).containsOnly("x,b,c");
+    }
+  }
+
+  private Connection users(int node) throws SQLException {
+    Connection file =
+        DriverManager.getConnection(
+            "jdbc:sqlite:"
+                + directory.resolve(node + ".db")
+                + "?busy_timeout=30000&journal_mode=WAL");
+    execute(file, "CREATE TABLE user(id INTEGER PRIMARY KEY, name TEXT UNIQUE)");
+    execute(file, "INSERT INTO user VALUES(1, 'a'), (2, 'b'), (3, 'c')");
+    return file;
+  }
+
+  private RunningNode start(int node, String bootstrap) throws Exception {
+    Map<String, String> options =
+        Map.of(
+            "node-id",
+            String.valueOf(node),
+            "db-path",
+            directory.resolve(node + ".db").toString(),
+            "raft-path",
+            directory.resolve("raft" + node).toString(),
+            "bootstrap",
+            bootstrap,
+            "shards",
+            "1",
+            "insecure",
+            "true");
+    return Node.start(NodeConfigLoader.load(options, Map.of()), step -> {});
+  }
+
+  private static void execute(Connection file, String sql) throws SQLException {
+    try (Statement statement = file.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  private static String names(Connection file) throws SQLException {
+    try (Statement statement = file.createStatement();
+        ResultSet names =
+            statement.executeQuery("SELECT group_concat(name ORDER BY id) FROM user")) {
+      return names.getString(1);
+    }
+  }
+
+  private static boolean barrier(RunningNode node) {
+    return node.control()
+            .call(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance())
+            .toCompletableFuture()
+            .join()
+            .getPosition()
+        > 0;
   }
 
   private static CompletableFuture<PrimaryReply> setWriters(RunningNode node, String writers) {

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -217,6 +218,18 @@ final class Collisions {
       row.delete();
     }
     return claim.isPresent();
+  }
+
+  /**
+   * Whether the change set gives one of the row's unique values to another, and not as a repair.
+   */
+  boolean isClaimedByApplication(ReplicaRow row) {
+    try {
+      return row.colliders().stream()
+          .anyMatch(other -> claim(other).filter(it -> !it.isRepair()).isPresent());
+    } catch (RowRefusedException e) {
+      return false; // the write meets the same refusal, and holds the row
+    }
   }
 
   private Optional<RowImage> claim(ReplicaRow row) {

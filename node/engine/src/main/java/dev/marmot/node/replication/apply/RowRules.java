@@ -134,6 +134,9 @@ public final class RowRules {
   public Placed apply(ChangeSet captured, long position, int slot) {
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
+    if (own && tx.hasOneWriter() && captured.hasEdits()) {
+      tx.merging().ifPresent(MergeTarget::mergeAsPrimary);
+    }
     forgetSeenMoves(captured);
     Placed placed =
         new RowidRules(tx, window, rules, inserted).place(resends.withoutStale(captured, own));
@@ -226,12 +229,25 @@ public final class RowRules {
         if (own || effect != Effect.DROPPED) {
           boolean claims =
               effect == Effect.AS_SENT || (effect == Effect.MERGED && image.edit().claims());
+          if (claims && own && hasYielded(one, result)) {
+            claims = !collisions.isClaimedByApplication(tx.row(result));
+          }
           steps.add(step(effect == Effect.AS_SENT ? row : tx.row(result), claims));
         }
       }
       for (int i = 0; i < one.losses().size(); i++) {
         log(one.losses().get(i), one);
       }
+    }
+
+    /** Whether it is a repair that has left the ordered row as it was. */
+    private boolean hasYielded(Resolution one, RowImage result) {
+      RowImage before = one.key().ordered();
+      return one.effect() == Effect.MERGED
+          && one.sent().isRepair()
+          && before != null
+          && before.sameContent(result)
+          && tx.merging().orElseThrow().keeps(MergeRule.YIELDED_REPAIRS_CLAIM_NOTHING);
     }
 
     private void log(Conflict entry, Resolution one) {

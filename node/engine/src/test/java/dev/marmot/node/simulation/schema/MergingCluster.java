@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -86,6 +87,12 @@ final class MergingCluster implements AutoCloseable {
     }
   }
 
+  /** Commits a term in which only this node writes. Nobody applies it yet. */
+  void makePrimary(int id) {
+    node(id).propose(EntryBuilder.term(node(id).applier().state().writers(), id, false));
+    logs.commitAll(random);
+  }
+
   /** Replicates until all nodes are up and quiet. */
   void rest() {
     logs.resume();
@@ -98,12 +105,20 @@ final class MergingCluster implements AutoCloseable {
         order(node.id);
       }
       nodes.forEach(MigratingNode::catchUp);
+      nodes.forEach(this::rollBack);
       if (nodes.stream().allMatch(MigratingNode::isQuiet)
           && nodes.stream().noneMatch(node -> node.compare(nodes))) {
         return;
       }
     }
     throw new AssertionError("not quiet: " + nodes.stream().map(MigratingNode::describe).toList());
+  }
+
+  /** A standby takes back its repairs with a snapshot of the primary. */
+  private void rollBack(MigratingNode node) {
+    if (node.applier().fencing().isDue()) {
+      var unused = node.install(node(node.applier().state().writers().primary()));
+    }
   }
 
   /**
