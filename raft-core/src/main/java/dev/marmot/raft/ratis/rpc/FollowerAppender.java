@@ -186,11 +186,23 @@ final class FollowerAppender extends LogAppenderBase {
     } catch (IOException | RuntimeException e) {
       if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
         logger.atWarn().addKeyValue("appender", this).setCause(e).log("restarting sender");
-        getLeaderState().restart(this);
+        startOver();
       } else {
         logger.atDebug().addKeyValue("appender", this).setCause(e).log("no longer leader");
       }
     }
+  }
+
+  /**
+   * Ratis's own restart looks the follower up among the members, so one that is just being added
+   * would be left without a sender.
+   */
+  private synchronized void startOver() {
+    failedAt = System.nanoTime();
+    meetingFloor = false;
+    telling = false;
+    long next = pending.isEmpty() ? getFollower().getNextIndex() : pending.getFirst().first;
+    restartAt(Math.max(getFollower().getMatchIndex() + 1, next));
   }
 
   private boolean hasNews() {
@@ -247,7 +259,8 @@ final class FollowerAppender extends LogAppenderBase {
     Sent sent = new Sent(request.getEntries(0).getIndex());
     synchronized (this) {
       pending.add(sent);
-      getFollower().increaseNextIndex(sent.first + request.getEntriesCount());
+      // A late answer may have moved it further since the request was made.
+      getFollower().updateNextIndex(sent.first + request.getEntriesCount());
     }
     tell(Math.min(request.getLeaderCommit(), getFollower().getMatchIndex()));
     getFollower().updateLastRpcSendTime(false);
