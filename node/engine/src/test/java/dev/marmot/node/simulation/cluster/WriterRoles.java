@@ -38,6 +38,7 @@ final class WriterRoles {
   private final Set<Integer> drained = new HashSet<>();
   private WriterTerm term = WriterTerm.NONE;
   private @Nullable Switch wanted;
+  private long drainedAt;
 
   WriterRoles(
       List<SqliteServer> servers, SimulatedRaft raft, Applications applications, RunLog log) {
@@ -76,6 +77,7 @@ final class WriterRoles {
     int primary = term.primary() == server.id ? 0 : server.id;
     wanted = new Switch(term, primary, forced);
     drained.clear();
+    drainedAt = -1;
     log.note("switch to primary " + primary + (forced ? ", forced" : ""));
     applications.round().primary(server.id);
     if (primary != 0 && forced) {
@@ -107,9 +109,22 @@ final class WriterRoles {
     if (drains && process.hasSentAll()) {
       drained.add(server.id);
     }
-    if (next != null && drained.containsAll(stopping)) {
+    if (next != null && drained.containsAll(stopping) && hasCaughtUp(next, server)) {
       raft.propose(EntryBuilder.term(next.from(), next.primary(), false));
     }
+  }
+
+  /**
+   * A first primary proposes its term once it has applied what was ordered when the others stopped.
+   */
+  private boolean hasCaughtUp(Switch next, SqliteServer server) {
+    if (next.primary() == 0 || next.from().hasPrimary()) {
+      return true;
+    }
+    if (drainedAt < 0) {
+      drainedAt = raft.position();
+    }
+    return server.id == next.primary() && server.process().applier.state().position() >= drainedAt;
   }
 
   /** The nodes that have to send their last commits first. */
