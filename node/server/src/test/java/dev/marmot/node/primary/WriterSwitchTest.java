@@ -11,6 +11,7 @@ import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;
+import dev.marmot.proto.v1.PrimaryRequest;
 import dev.marmot.proto.v1.SetWritersRequest;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -66,16 +67,21 @@ final class WriterSwitchTest {
         Connection two = users(2);
         RunningNode first = start(1, bootstrap);
         RunningNode second = start(2, bootstrap)) {
-      await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> barrier(first));
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .ignoreExceptions()
+          .until(() -> barrier(first) && canSwitch(first) && canSwitch(second));
       execute(two, "BEGIN IMMEDIATE");
       execute(one, "UPDATE user SET name='x' WHERE id=1");
       CompletableFuture<PrimaryReply> switched = setWriters(second, "primary");
       await()
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> execute(one, "UPDATE user SET name=name WHERE id=3"))
-                      .hasMessageContaining("cannot write"));
+              () -> {
+                var unused = switched.getNow(PrimaryReply.getDefaultInstance()); // fails at once
+                assertThatThrownBy(() -> execute(one, "UPDATE user SET name=name WHERE id=3"))
+                    .hasMessageContaining("cannot write");
+              });
       Thread.sleep(1000); // lets a term that does not wait be ordered first
       execute(two, "UPDATE user SET name='x' WHERE id=2");
       execute(two, "COMMIT");
@@ -128,6 +134,19 @@ final class WriterSwitchTest {
             statement.executeQuery("SELECT group_concat(name ORDER BY id) FROM user")) {
       return names.getString(1);
     }
+  }
+
+  /** Throws until the node knows the versions of all members. */
+  private static boolean canSwitch(RunningNode node) {
+    var unused = setWriters(node, "all").join();
+    return node
+        .control()
+        .call(ControlGrpc.getPrimaryMethod(), PrimaryRequest.getDefaultInstance())
+        .toCompletableFuture()
+        .join()
+        .getCandidatesList()
+        .stream()
+        .allMatch(candidate -> candidate.getObstacle().isEmpty());
   }
 
   private static boolean barrier(RunningNode node) {
