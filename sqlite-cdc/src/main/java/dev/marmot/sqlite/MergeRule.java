@@ -158,6 +158,8 @@ public enum MergeRule {
   DEFERRED_CLAIMS_COUNT,
   /** The same where the transaction that lost has given the former value to another row. */
   UNDO_FREES_VALUES,
+  /** The row with the first claim would be removed when it is updated while it is kept out. */
+  WAITING_ROWS_STAY_FIRST,
   /** Concurrent changes of a counter would together violate its CHECK. */
   SUMS_ARE_CHECKED,
   /** The same in the file of the later writer, until its patch is ordered. */

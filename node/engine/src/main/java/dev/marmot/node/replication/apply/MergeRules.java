@@ -114,6 +114,9 @@ final class MergeRules {
     }
     RowImage result = one.result();
     Local local = one.key().local();
+    if (result != null && !applying.own() && !target.isCopy() && unique.decides(row)) {
+      unique.arrives(row, result);
+    }
     if (result == null) {
       if (!applying.own()
           && !sent.edit().former().isEmpty()

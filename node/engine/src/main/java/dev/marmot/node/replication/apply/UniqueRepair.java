@@ -2,6 +2,8 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.apply.RowWrites.Step;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -44,6 +46,9 @@ final class UniqueRepair {
 
   /** Key hashes of the rows that had their unique values before this change set. */
   private final Set<Long> unmoved = new HashSet<>();
+
+  /** Key hashes of the deferred and rejected rows that this change set leaves their values. */
+  private final Set<Long> waiting = new HashSet<>();
 
   /** By key hash, rows as they were before this change set gave them that key. */
   private final Map<Long, RowImage> rekeyed = new HashMap<>();
@@ -89,6 +94,25 @@ final class UniqueRepair {
         && restorations(after.image(), Stream.of(before)).isEmpty()) {
       unmoved.add(before.keyHash());
     }
+  }
+
+  /** Call before another node's image is written. */
+  void arrives(ReplicaRow row, RowImage result) {
+    Optional<RowImage> kept =
+        row.parked()
+            .map(Parked::image)
+            .or(() -> row.held().filter(it -> it.reason().equals(Held.CONTESTED)).map(Held::image));
+    if (kept.isPresent()
+        && !result.tombstone()
+        && restorations(result, kept.stream().map(it -> tx.row(it).image())).isEmpty()
+        && target.keeps(MergeRule.WAITING_ROWS_STAY_FIRST)) {
+      waiting.add(result.keyHash());
+    }
+  }
+
+  /** Whether the row had its unique values before the stored row that keeps it out. */
+  boolean waits(ReplicaRow row) {
+    return waiting.contains(row.image().keyHash());
   }
 
   /** The row had another key, and these values, before this change set. */
