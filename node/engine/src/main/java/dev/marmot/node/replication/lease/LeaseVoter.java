@@ -29,6 +29,10 @@ public final class LeaseVoter {
   @GuardedBy("this")
   private boolean offered;
 
+  /** To whom the primary has handed the lease while this node, just started, granted none. */
+  @GuardedBy("this")
+  private int offeredAtStart;
+
   @GuardedBy("this")
   private Known heard = new Known(0, 0, List.of());
 
@@ -96,6 +100,10 @@ public final class LeaseVoter {
   }
 
   public synchronized void release(LeaseRelease release) {
+    if (grant.getNode() == UNKNOWN && release.getNode() == known().primary()) {
+      offeredAtStart = release.getSuccessor(); // the other voters can elect it meanwhile
+      onNews.run();
+    }
     boolean inOrder =
         release.getSent() > grant.getSent() || leftOut.contains(LeaseRule.RELEASE_IN_ORDER);
     if (!isOfHolder(release.getNode(), release.getProcess()) || !inOrder) {
@@ -126,7 +134,9 @@ public final class LeaseVoter {
 
   /** Whether the primary has handed the lease to this node. */
   synchronized boolean isOfferedTo(int node) {
-    return offered && grant.getNode() == node && millis.getAsLong() < expiry;
+    boolean named =
+        grant.getNode() == UNKNOWN ? offeredAtStart == node : offered && grant.getNode() == node;
+    return named && millis.getAsLong() < expiry;
   }
 
   /** When the present grant ends, or the last one ended. */

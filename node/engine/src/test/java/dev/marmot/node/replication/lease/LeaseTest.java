@@ -60,6 +60,20 @@ class LeaseTest {
         .isTrue();
   }
 
+  @Test
+  void nodeThatHasJustStarted_takesThePrimarysOffer_butGrantsNothing() {
+    LeaseVoter voter =
+        new LeaseVoter(LEASE, () -> new WriterTerm(5, 1, false, Map.of()), () -> 0, Set.of());
+
+    voter.release(new Lease(2, LEASE).release(3));
+    assertThat(voter.isOfferedTo(3)).as("by a standby").isFalse();
+    voter.release(new Lease(1, LEASE).release(3));
+
+    assertThat(voter.isOfferedTo(3)).isTrue();
+    assertThat(voter.ask(new Lease(3, LEASE).ask(6, false, List.of()).request()).getGranted())
+        .isFalse();
+  }
+
   private static final class Cluster {
     private final Random random;
     private final Set<LeaseRule> leftOut;
