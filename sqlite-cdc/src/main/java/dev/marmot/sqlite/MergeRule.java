@@ -170,6 +170,8 @@ public enum MergeRule {
   LOGGED_INCREMENTS_ADD,
   /** The same where that node cannot tell the ordered row, and has to send its own again. */
   ORDERED_COUNTERS_ARE_KNOWN,
+  /** A pending update would revive a row whose delete and resend a snapshot brings. */
+  RESENT_DELETES_STAY,
   /** Orphans would stay where a snapshot brings the concurrent write. */
   INSTALL_REPAIRS
 }

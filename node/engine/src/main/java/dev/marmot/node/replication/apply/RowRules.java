@@ -118,11 +118,32 @@ public final class RowRules {
     }
     for (WriterEntry writer :
         remembersWriters
-            ? WriterWindow.entries(changes, rows, position, slot)
+            ? WriterWindow.entries(changes, withoutRepeatedDeletes(changes, rows), position, slot)
             : List.<WriterEntry>of()) {
       window.add(writer);
       tx.addWriters(writer);
     }
+  }
+
+  /** A resent tombstone says nothing of its row, so in the window it would hide the delete. */
+  private List<RowImage> withoutRepeatedDeletes(ChangeSet changes, List<RowImage> rows) {
+    if (!changes.undoable()
+        || tx.hasOneWriter()
+        || rows.stream().noneMatch(RowRules::isBareTombstone)) {
+      return rows;
+    }
+    return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(row)).toList();
+  }
+
+  private static boolean isBareTombstone(RowImage row) {
+    return row.tombstone() && row.edit().kind() == Edit.Kind.NONE;
+  }
+
+  private boolean isDeleted(RowImage row) {
+    WriterEntry last = window.lastWriter(row.keyHash());
+    return last != null
+        && last.sort() == WriterEntry.Sort.DELETED
+        && tx.merging().filter(it -> it.keeps(MergeRule.RESENT_DELETES_STAY)).isPresent();
   }
 
   /**
