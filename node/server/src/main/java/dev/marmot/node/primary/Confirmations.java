@@ -41,17 +41,13 @@ final class Confirmations {
     }
   }
 
-  long newestPosition() {
-    return replicator.newestPosition();
-  }
-
   /**
    * Completes when the file has applied the order log up to a position, then the commits that had
    * not seen all of that, and then the repairs of their conflicts.
    */
   CompletableFuture<Long> merged(long position) {
     return replicator
-        .reached(Math.max(position, newestPosition()))
+        .reached(Math.max(position, replicator.newestPosition()))
         .thenCompose(reached -> replicator.flush())
         .thenCompose(flushed -> replicator.flush());
   }

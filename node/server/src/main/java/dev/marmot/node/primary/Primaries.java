@@ -158,7 +158,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
               PrimaryOrderReply.Builder reply =
                   PrimaryOrderReply.newBuilder()
                       .setTerm(voter.known().term())
-                      .setPosition(confirmations.newestPosition());
+                      .setPosition(replicator.newestPosition());
               if (failure != null) {
                 ControlException fault = Faults.of(failure);
                 reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());

@@ -31,20 +31,10 @@ final class WriterSwitchTest {
 
   @Test
   void switchToAPrimary_doesNotWaitForASeriesOfMigrations() throws Exception {
-    Path file = directory.resolve("app.db");
-    Map<String, String> options =
-        Map.of(
-            "node-id", "1",
-            "db-path", file.toString(),
-            "bootstrap", LocalPorts.choose(1).bootstrap(1),
-            "shards", "1",
-            "insecure", "true");
-    try (Connection application =
-            DriverManager.getConnection(
-                "jdbc:sqlite:" + file + "?busy_timeout=30000&journal_mode=WAL");
+    try (Connection application = open(1);
         Statement sql = application.createStatement()) {
       sql.execute("CREATE TABLE t(id INTEGER PRIMARY KEY)");
-      try (RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), step -> {})) {
+      try (RunningNode node = start(1, LocalPorts.choose(1).bootstrap(1))) {
         await()
             .atMost(Duration.ofMinutes(1))
             .ignoreExceptions()
@@ -93,12 +83,13 @@ final class WriterSwitchTest {
     }
   }
 
+  private Connection open(int node) throws SQLException {
+    return DriverManager.getConnection(
+        "jdbc:sqlite:" + directory.resolve(node + ".db") + "?busy_timeout=30000&journal_mode=WAL");
+  }
+
   private Connection users(int node) throws SQLException {
-    Connection file =
-        DriverManager.getConnection(
-            "jdbc:sqlite:"
-                + directory.resolve(node + ".db")
-                + "?busy_timeout=30000&journal_mode=WAL");
+    Connection file = open(node);
     execute(file, "CREATE TABLE user(id INTEGER PRIMARY KEY, name TEXT UNIQUE)");
     execute(file, "INSERT INTO user VALUES(1, 'a'), (2, 'b'), (3, 'c')");
     return file;
