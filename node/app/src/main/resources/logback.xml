@@ -7,6 +7,7 @@
 
   <appender name="TEXT" class="ConsoleAppender">
     <target>System.err</target>
+    <filter class="dev.marmot.node.cli.RatisRetryFilter"/>
     <encoder class="LayoutWrappingEncoder">
       <charset>UTF-8</charset>
       <layout class="dev.marmot.node.cli.LogLayout">
@@ -19,6 +20,7 @@
 
   <appender name="JSON" class="ConsoleAppender">
     <target>System.err</target>
+    <filter class="dev.marmot.node.cli.RatisRetryFilter"/>
     <encoder class="dev.marmot.node.cli.LogLayout$Json">
       <withContext>false</withContext>
       <withSequenceNumber>false</withSequenceNumber>

@@ -3,6 +3,7 @@ package dev.marmot.raft.ratis;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.proto.v1.FloorReply;
 import dev.marmot.proto.v1.FloorRequest;
+import dev.marmot.raft.Failures;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.OrderedLogs;
@@ -140,7 +141,7 @@ final class InstallSnapshotHandler {
             .whenComplete(
                 (floor, failure) -> {
                   if (failure != null) {
-                    retryLater(now, "the node did not catch up: " + failure.getMessage());
+                    retryLater(now, "the node did not catch up: " + Failures.reason(failure));
                   } else {
                     CopyStart reached = new CopyStart(start.term(), floor);
                     execute(() -> ask(now, reached, round + 1));
@@ -166,6 +167,9 @@ final class InstallSnapshotHandler {
   }
 
   private void retryLater(Attempt now, String why) {
+    if (now.answer.isDone()) {
+      return; // a question of a former leader
+    }
     logger
         .atWarn()
         .addKeyValue("log", copy.log())
@@ -195,6 +199,11 @@ final class InstallSnapshotHandler {
       now = attempt;
     }
     if (now != null && !now.leader.equals(leader)) {
+      logger
+          .atInfo()
+          .addKeyValue("log", copy.log())
+          .addKeyValue("leader", leader)
+          .log("catching up with another leader");
       execute(() -> giveUp(now, leader + " leads now"));
     }
   }
