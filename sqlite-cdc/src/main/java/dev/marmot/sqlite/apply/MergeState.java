@@ -9,6 +9,8 @@ import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.patch.AppliedRows;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.LogView;
@@ -27,6 +29,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +52,10 @@ public final class MergeState {
   private @Nullable LogView view;
   private @Nullable DeclaredForeignKeys foreignKeys;
   private MergePolicy committed;
+  private Set<Long> uncertain = Set.of();
+
+  /** The schema under which they were read; only a change of it makes a table uncertain. */
+  private @Nullable FileSchema uncertainIn;
 
   /** Thread-safe. */
   private final Map<String, Conflict> lastWarnings = new ConcurrentSkipListMap<>();
@@ -100,6 +107,7 @@ public final class MergeState {
     warnings.clear();
     invalidates = false;
     repairsAsPrimary = false;
+    uncertainIn = uncertain.isEmpty() ? uncertainIn : null; // they may have been compared since
     if (newest.isPresent() && images != null && images.isActive()) {
       images.scan(view(), newest.getAsLong());
     }
@@ -171,6 +179,20 @@ public final class MergeState {
       foreignKeys = DeclaredForeignKeys.read(connection, tracker.tables());
     }
     return foreignKeys;
+  }
+
+  /** The identities of the tables that await a comparison with the other nodes. */
+  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  Set<Long> uncertainTables() throws SQLException {
+    FileSchema known = tracker.known().orElse(FileSchema.EMPTY);
+    if (known != uncertainIn) {
+      uncertain =
+          UncertainTable.list(connection, known).stream()
+              .map(UncertainTable::id)
+              .collect(Collectors.toSet());
+      uncertainIn = known;
+    }
+    return uncertain;
   }
 
   /** A row was stored, or deleted if it is a tombstone. */

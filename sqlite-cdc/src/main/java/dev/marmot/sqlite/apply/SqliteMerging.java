@@ -117,6 +117,15 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public boolean mayHaveUnseenDeletes(ReplicaRow row) {
+    return row instanceof TableRow stored
+        && state.isActive()
+        && in.open()
+            .get("read the schema", state::uncertainTables)
+            .contains(stored.table().schema().identity());
+  }
+
+  @Override
   public boolean violatesCheck(ReplicaRow row) {
     return rules(row)
         .filter(rules -> in.open().get("check a row", () -> rules.violatesCheck(row.image())))

@@ -3,8 +3,12 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
@@ -39,6 +43,41 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
       }
     }
     return changes.with(fresh);
+  }
+
+  /**
+   * Makes a key pending if another node updates a row that has left this file without a trigger.
+   * The comparison of its table would come too late to find that delete.
+   */
+  ReplicaRow withUnseenDelete(ReplicaRow row, RowState.Race race, Applying applying) {
+    RowImage sent = row.image();
+    MergeTarget target = tx.merging().orElse(null);
+    if (target == null
+        || applying.own()
+        || !applying.changes().undoable()
+        || !target.mayHaveUnseenDeletes(row)
+        || !updatesExistingRow(sent)
+        || Resolver.isDropped(sent, race)
+        || row.pending().isPresent()
+        || row.stored().isPresent()
+        || !target.isUntouched(row)
+        || !target.keeps(MergeRule.UNSEEN_DELETES_WIN)) {
+      return row;
+    }
+    target.send(row);
+    return tx.row(sent);
+  }
+
+  /** A row that is sent whole may be new, unless the window has an earlier write of it. */
+  private boolean updatesExistingRow(RowImage sent) {
+    Edit edit = sent.edit();
+    if (sent.tombstone() || edit.kind() == Edit.Kind.UPSERT) {
+      return false;
+    } else if (!edit.isWhole()) {
+      return edit.isPatch();
+    }
+    WriterEntry last = window.lastWriter(sent.keyHash());
+    return last != null && last.sort() != Sort.OTHER && last.sort() != Sort.DELETED;
   }
 
   /**

@@ -230,7 +230,9 @@ public final class RowRules {
       }
       ReplicaRow found = tx.row(image);
       RowState.Race race = states.race(image, found);
-      ReplicaRow row = resends.override(found, race, applying, covered, collisions);
+      ReplicaRow row =
+          resends.withUnseenDelete(
+              resends.override(found, race, applying, covered, collisions), race, applying);
       RowState key = states.of(row, race);
       Resolver.Checks checks = states.checks(row, key);
       Resolution one = resolver.resolve(row.image(), key, checks);
