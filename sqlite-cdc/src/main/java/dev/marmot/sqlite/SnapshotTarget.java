@@ -34,6 +34,11 @@ public interface SnapshotTarget {
     throw new UnsupportedOperationException("cannot roll back: this store keeps no terms");
   }
 
+  /** Runs a rollback while the application's writes fail. Belongs to the applier thread. */
+  default void withoutWrites(Runnable rollback) {
+    rollback.run();
+  }
+
   /**
    * Makes the unsent rows lose against every write that they have not seen. On the applier thread.
    */

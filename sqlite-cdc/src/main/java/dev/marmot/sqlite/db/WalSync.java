@@ -10,7 +10,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes what is committed survive a power loss. Confined to its caller's lock.
+ * Makes what is committed survive a power loss. Thread-safe.
  *
  * <p>Why an fsync of the {@code -wal} file is enough, and opening the database file is not needed
  * (it must not be: closing it would drop SQLite's locks). A committed frame is in the WAL until a
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalSync {
   private final Path wal;
-  private @Nullable Object known;
+  private volatile @Nullable Object known;
 
   public WalSync(Path wal) {
     this.wal = wal;

@@ -46,6 +46,12 @@ public final class StandbyTrigger {
     return present(connection).equals(wanted(connection, message, unreplicated));
   }
 
+  /** The message with which writes fail, if they do. */
+  public static Optional<String> message(Connection connection) throws SQLException {
+    return Optional.ofNullable(present(connection).get(NAME))
+        .map(sql -> sql.substring(sql.indexOf('\'') + 1, sql.lastIndexOf('\'')).replace("''", "'"));
+  }
+
   /** Creates, replaces or drops the triggers. In a transaction. */
   public static void set(Connection connection, Optional<String> message, List<String> unreplicated)
       throws SQLException {

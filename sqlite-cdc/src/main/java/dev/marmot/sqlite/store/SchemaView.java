@@ -113,6 +113,13 @@ public final class SchemaView implements SchemaPreview {
     return watch().map(known -> known.known().ordered().changes().size()).orElse(0);
   }
 
+  /** Has the next confirmation wait for a comparison, if any table is uncertain. */
+  public void compareBeforeConfirming() {
+    if (!uncertain().isEmpty()) {
+      watch().ifPresent(MigrationWatch::suspectUnwatchedRebuild);
+    }
+  }
+
   /** See {@link MigrationWatch#unwatchedRebuilds}. */
   public int unwatchedRebuilds() {
     return watch().map(MigrationWatch::unwatchedRebuilds).orElse(0);

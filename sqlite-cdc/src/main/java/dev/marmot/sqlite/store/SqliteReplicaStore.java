@@ -28,6 +28,7 @@ import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -48,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replica store on the application's SQLite file. Thread-safe as {@link ReplicaStore} says:
- * apply belongs to one thread, capture and sync to another, the rest to any.
+ * apply belongs to one thread, capture to another, the rest to any.
  *
  * <p>While it is open, it holds connections to the file, so that no application is the last to
  * close it and deletes the WAL.
@@ -161,6 +162,21 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
+  public void withoutWrites(Runnable rollback) {
+    file.follow();
+    if (refusal().isPresent()) {
+      rollback.run();
+      return;
+    }
+    refuseWrites(Optional.of("cannot write: Marmot is rolling back unsent commits; try again"));
+    try {
+      rollback.run();
+    } finally {
+      refuseWrites(Optional.empty());
+    }
+  }
+
+  @Override
   public void weakenUnsent() {
     new UnsentCommits(file, database, options).weaken();
   }
@@ -173,6 +189,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** Makes the application's writes fail with a message, or succeed. On the applier's thread. */
   public void refuseWrites(Optional<String> message) {
     file.refuseWrites(message);
+  }
+
+  /** The message with which the application's writes fail, if they do. */
+  public Optional<String> refusal() {
+    return sides().status().read("read the triggers", StandbyTrigger::message);
   }
 
   /**

@@ -134,6 +134,8 @@ final class Handover {
     confirmations.asClient(
         () ->
             get(role.gate.written(), limit, "the application has not ended its write transaction"));
+    store.sync(); // after a power loss the file must still refuse
+    store.schema().compareBeforeConfirming(); // a standby cannot send what a rebuild has left out
     send(limit);
     checkNothingHeldBack();
   }
@@ -192,11 +194,16 @@ final class Handover {
   /** Resolves this node's conflicts with the writes up to a position. Its application goes on. */
   void merge(long position) {
     confirmations.asClient(
-        () ->
-            get(
-                confirmations.merged(position),
-                SEND.multipliedBy(2),
-                "node %d has not applied the other nodes' last commits".formatted(role.self)));
+        () -> {
+          get(
+              confirmations.merged(position),
+              SEND.multipliedBy(2),
+              "node %d has not applied the other nodes' last commits".formatted(role.self));
+          // The term would roll back the repairs that this node cannot make itself.
+          if (!holdsWithin(() -> !store.kept().awaitsRepair(), TAKE_OVER)) {
+            log.atWarn().log("becoming the primary with rejected rows; see marmot held");
+          }
+        });
   }
 
   /** For what this node has to apply; what looks like a rebuild can delay that by ten seconds. */
@@ -209,15 +216,22 @@ final class Handover {
   }
 
   private static void await(BooleanSupplier done, Duration limit, String otherwise) {
+    if (!holdsWithin(done, limit)) {
+      throw new ControlException(
+          Kind.UNKNOWN_OUTCOME,
+          "cannot confirm the change of the primary: " + otherwise + "; see `marmot primary`");
+    }
+  }
+
+  private static boolean holdsWithin(BooleanSupplier done, Duration limit) {
     long deadline = Lease.now() + limit.toMillis();
     while (!done.getAsBoolean()) {
       if (Lease.now() > deadline || Thread.currentThread().isInterrupted()) {
-        throw new ControlException(
-            Kind.UNKNOWN_OUTCOME,
-            "cannot confirm the change of the primary: " + otherwise + "; see `marmot primary`");
+        return false;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)); // other nodes do not tell
     }
+    return true;
   }
 
   static void get(CompletionStage<?> stage, Duration limit, String otherwise) {

@@ -31,7 +31,8 @@ public final class LeaseCalls {
 
   /** The answers of a member that only votes. */
   public static Map<String, PeerHandler> ofWitness(LeaseVoter voter) {
-    Candidate never = Candidate.newBuilder().setObstacle("it is a witness").build();
+    Candidate never =
+        Candidate.newBuilder().setObstacle("it is a witness").setSwitching(false).build();
     return handlers(
         voter,
         () -> never,

@@ -101,13 +101,18 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     role.start(this::startOwnJob);
   }
 
-  /** Elects the first primary for {@code --writers}, and hands over from an ineligible one. */
+  /**
+   * Ends the wait for an abandoned switch, elects the first primary for {@code --writers}, and
+   * hands over from an ineligible one.
+   */
   private void startOwnJob(Election.Situation is) {
     long now = Lease.now();
     if (!ownJob.isDone() || now < retryAt) {
       return;
     }
-    if (is.term().number() == 0 && config.onePrimary()) {
+    if (role.isStoppedForSwitch()) {
+      runOwn(writers::resumeIfAbandoned);
+    } else if (is.term().number() == 0 && config.onePrimary()) {
       boolean fit = allowed.getAsBoolean() && is.candidate().getObstacle().isEmpty();
       fitSince = !fit ? -1 : fitSince < 0 ? now : fitSince;
       if (fit && now >= Math.max(fitSince, voter.expiry())) {

@@ -32,6 +32,7 @@ final class RoleKeeper implements AutoCloseable {
   static final String STOPPING = "it is stopping";
 
   private static final Logger log = LoggerFactory.getLogger(RoleKeeper.class);
+  private static final String HANDING_OVER = "is handing over; see marmot primary";
   private static final long STARTING_MILLIS = 50;
   private static final long STANDBY_MILLIS = 250;
   private static final long CALM_MILLIS = 1_000;
@@ -44,6 +45,7 @@ final class RoleKeeper implements AutoCloseable {
 
   private final ElectionConfig config;
   private final Replicator replicator;
+  private final SqliteReplicaStore store;
   private final RaftNode raft;
   private final LeaseVoter voter;
   private final Loop loop;
@@ -76,6 +78,7 @@ final class RoleKeeper implements AutoCloseable {
     this.self = node.self().value();
     this.config = node.availability().election();
     this.replicator = replicator;
+    this.store = store;
     this.raft = raft;
     this.voter = voter;
     this.loop = new Loop(node.self() + "-primary", this::step);
@@ -91,6 +94,9 @@ final class RoleKeeper implements AutoCloseable {
    * @param watcher sees each step, and must not block
    */
   void start(Consumer<Election.Situation> watcher) {
+    if (term().primary() != self && store.refusal().equals(refuse(HANDING_OVER))) {
+      release = new Release(term().number(), Lease.now() + Handover.LONGEST.toMillis(), true);
+    }
     onStep = watcher;
     replicator.onTerm(loop::wake);
     voter.onNews(loop::wake);
@@ -163,7 +169,7 @@ final class RoleKeeper implements AutoCloseable {
     } else if (fitness.isRollingBack() || !term.mayWrite(self)) {
       return refuse("is catching up; try again");
     } else if (release.holds(term) && release.closes()) {
-      return refuse("is handing over; see marmot primary");
+      return refuse(HANDING_OVER);
     } else if (Lease.now() - leasedAt > lease.length()) {
       return refuse("has lost its lease as the primary; see marmot status");
     }
@@ -215,7 +221,9 @@ final class RoleKeeper implements AutoCloseable {
   }
 
   Candidate candidate() {
-    return candidate;
+    Candidate last = candidate;
+    boolean switching = election.isBidding() || term().number() != last.getTerm();
+    return fitness.hasCaughtUp() ? last.toBuilder().setSwitching(switching).build() : last;
   }
 
   void watch(Runnable changed) {
@@ -230,6 +238,13 @@ final class RoleKeeper implements AutoCloseable {
   void release(Duration time, boolean closes) {
     release = new Release(term().number(), Lease.now() + time.toMillis(), closes);
     refresh();
+  }
+
+  /** Whether this node refuses writes because another node is about to become the only writer. */
+  boolean isStoppedForSwitch() {
+    Release stop = release;
+    WriterTerm term = term();
+    return stop.closes() && stop.holds(term) && term.primary() != self && !leaving;
   }
 
   void resume() {

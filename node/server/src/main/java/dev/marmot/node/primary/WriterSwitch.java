@@ -17,12 +17,15 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Changes which nodes may write. It runs on the primary, or on the node that becomes it. Its
  * methods block; one runs at a time.
  */
 final class WriterSwitch {
+  private static final Logger log = LoggerFactory.getLogger(WriterSwitch.class);
   private static final long PROPOSE_AGAIN_MILLIS = 500;
   private static final Duration RESUME = Duration.ofSeconds(5);
 
@@ -75,13 +78,28 @@ final class WriterSwitch {
         role.resume();
       }
       if (!done) {
-        // A node that misses this resumes after a time limit.
+        // A node that misses this resumes when it next asks.
         stopping.forEach(
             node -> {
               var unused =
                   order(node, PrimaryOrder.newBuilder().setResumeWrites(true).build(), RESUME);
             });
       }
+    }
+  }
+
+  /**
+   * Runs on a node that has stopped its writes. A switch has failed when every member has caught
+   * up, and none makes one or knows a newer term.
+   */
+  void resumeIfAbandoned() {
+    long term = role.term().number();
+    if (role.isStoppedForSwitch()
+        && role.fitness.hasCaughtUp()
+        && handover.survey().join().values().stream()
+            .allMatch(it -> it.hasSwitching() && !it.getSwitching() && it.getTerm() <= term)) {
+      log.atInfo().log("accepting writes again: the switch to a primary was abandoned");
+      role.resume();
     }
   }
 

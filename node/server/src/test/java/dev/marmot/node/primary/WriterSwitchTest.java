@@ -9,10 +9,12 @@ import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.BarrierRequest;
+import dev.marmot.proto.v1.CandidateStatus;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
 import dev.marmot.proto.v1.SetWritersRequest;
+import dev.marmot.sqlite.hooks.StandbyTrigger;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -23,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,21 +60,11 @@ final class WriterSwitchTest {
         Connection two = users(2);
         RunningNode first = start(1, bootstrap);
         RunningNode second = start(2, bootstrap)) {
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .ignoreExceptions()
-          .until(() -> barrier(first) && canSwitch(first) && canSwitch(second));
+      awaitSwitchable(first, second);
       execute(two, "BEGIN IMMEDIATE");
       execute(one, "UPDATE user SET name='x' WHERE id=1");
       CompletableFuture<PrimaryReply> switched = setWriters(second, "primary");
-      await()
-          .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () -> {
-                var unused = switched.getNow(PrimaryReply.getDefaultInstance()); // fails at once
-                assertThatThrownBy(() -> execute(one, "UPDATE user SET name=name WHERE id=3"))
-                    .hasMessageContaining("cannot write");
-              });
+      awaitRefusal(one, switched);
       Thread.sleep(1000); // lets a term that does not wait be ordered first
       execute(two, "UPDATE user SET name='x' WHERE id=2");
       execute(two, "COMMIT");
@@ -81,6 +74,83 @@ final class WriterSwitchTest {
       await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> barrier(first));
       assertThat(List.of(names(one), names(two))).containsOnly("x,b,c");
     }
+  }
+
+  @Test
+  void nodeThatRestartsDuringASwitch_keepsRefusingWrites() throws Exception {
+    String bootstrap = LocalPorts.choose(3).bootstrap(3);
+    try (Connection one = users(1);
+        Connection two = users(2);
+        Connection three = users(3);
+        RunningNode second = start(2, bootstrap);
+        RunningNode third = start(3, bootstrap)) {
+      CompletableFuture<PrimaryReply> switched;
+      try (RunningNode first = start(1, bootstrap)) {
+        awaitSwitchable(first, second, third);
+        execute(three, "BEGIN IMMEDIATE"); // holds the switch up
+        switched = setWriters(second, "primary");
+        awaitRefusal(one, switched);
+        Thread.sleep(1000); // lets it answer the order
+      }
+      try (RunningNode first = start(1, bootstrap)) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .ignoreExceptions()
+            .until(() -> candidates(first).get(0).getObstacle().isEmpty());
+        Thread.sleep(1000); // lets a node that has forgotten the switch open its file
+        assertThatThrownBy(() -> execute(one, "UPDATE user SET name='x' WHERE id=1"))
+            .hasMessageContaining("is handing over");
+        execute(three, "COMMIT");
+        assertThat(switched.join().getWriters()).isEqualTo("primary");
+        assertThat(names(two)).isEqualTo("a,b,c");
+      }
+    }
+  }
+
+  @Test
+  void abandonedSwitch_letsANodeThatMissedItsEndWriteAgain() throws Exception {
+    String bootstrap = LocalPorts.choose(2).bootstrap(2);
+    try (Connection one = users(1);
+        Connection two = users(2);
+        RunningNode second = start(2, bootstrap)) {
+      try (RunningNode first = start(1, bootstrap)) {
+        awaitSwitchable(first, second);
+      }
+      // What a node finds that was down when the switch was given up.
+      execute(
+          one,
+          StandbyTrigger.text(
+              "__marmot_standby",
+              "cannot write: Marmot node 1 is handing over; see marmot primary"));
+      try (RunningNode first = start(1, bootstrap)) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .ignoreExceptions()
+            .untilAsserted(() -> execute(one, "UPDATE user SET name='x' WHERE id=1"));
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .ignoreExceptions()
+            .until(() -> barrier(first) && names(two).equals("x,b,c"));
+      }
+    }
+  }
+
+  private static void awaitSwitchable(RunningNode... nodes) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .until(() -> barrier(nodes[0]) && Stream.of(nodes).allMatch(WriterSwitchTest::canSwitch));
+  }
+
+  private static void awaitRefusal(Connection file, CompletableFuture<PrimaryReply> switched) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> {
+              var unused = switched.getNow(PrimaryReply.getDefaultInstance()); // fails at once
+              assertThatThrownBy(() -> execute(file, "UPDATE user SET name=name WHERE id=3"))
+                  .hasMessageContaining("cannot write");
+            });
   }
 
   private Connection open(int node) throws SQLException {
@@ -130,14 +200,15 @@ final class WriterSwitchTest {
   /** Throws until the node knows the versions of all members. */
   private static boolean canSwitch(RunningNode node) {
     var unused = setWriters(node, "all").join();
-    return node
-        .control()
+    return candidates(node).stream().allMatch(candidate -> candidate.getObstacle().isEmpty());
+  }
+
+  private static List<CandidateStatus> candidates(RunningNode node) {
+    return node.control()
         .call(ControlGrpc.getPrimaryMethod(), PrimaryRequest.getDefaultInstance())
         .toCompletableFuture()
         .join()
-        .getCandidatesList()
-        .stream()
-        .allMatch(candidate -> candidate.getObstacle().isEmpty());
+        .getCandidatesList();
   }
 
   private static boolean barrier(RunningNode node) {

@@ -185,6 +185,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     return unwatchedRebuilds.get();
   }
 
+  /** Counts one that an earlier process may have captured. */
+  public void suspectUnwatchedRebuild() {
+    unwatchedRebuilds.incrementAndGet();
+  }
+
   /** For how long the schema has not been the known one; zero when it is. */
   public Duration changingFor() {
     Quiet seen = quiet;

@@ -280,12 +280,16 @@ public final class Applier {
   public boolean install(SnapshotTarget file, Snapshot snapshot, boolean anew) {
     settleAll();
     ReplicaState mine = store.state();
-    ReplicaState theirs = snapshot.state();
     long needed = fencing.snapshotNeeded().orElse(mine.position() + (anew ? 0 : 1));
-    if (theirs.position() < needed) {
+    if (snapshot.state().position() < needed) {
       return false;
     }
-    fencing.beforeInstall(file, snapshot);
+    fencing.install(file, snapshot, () -> install(file, snapshot, mine));
+    return true;
+  }
+
+  private void install(SnapshotTarget file, Snapshot snapshot, ReplicaState mine) {
+    ReplicaState theirs = snapshot.state();
     WriterWindow writers =
         new WriterWindow(rules.windowKeys(), file.writers(snapshot), theirs.windowStart());
     chunks.breakHolds();
@@ -297,7 +301,6 @@ public final class Applier {
     }
     fencing.installed();
     chunks.dropSettled();
-    return true;
   }
 
   /**

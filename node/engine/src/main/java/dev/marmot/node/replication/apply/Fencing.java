@@ -156,14 +156,28 @@ public final class Fencing {
         .log("this node may not send its last commits: they will be rolled back");
   }
 
-  /** Call before a snapshot is installed. */
-  void beforeInstall(SnapshotTarget file, Snapshot snapshot) {
+  /** Runs the installation of a snapshot, after the rollback of the commits that it fences. */
+  void install(SnapshotTarget file, Snapshot snapshot, Runnable install) {
     boolean kept = store.state().writers().keepsCommits(self, snapshot.state().writers());
     if (!isDue() && (kept || !rules.keep(Rule.INSTALL_ROLLS_BACK))) {
+      install.run();
       return;
     }
     due = true;
     generation.incrementAndGet();
+    Runnable rollback =
+        () -> {
+          discard(file, snapshot);
+          install.run();
+        };
+    if (rules.keep(Rule.ROLLBACK_REFUSES_WRITES)) {
+      file.withoutWrites(rollback);
+    } else {
+      rollback.run();
+    }
+  }
+
+  private void discard(SnapshotTarget file, Snapshot snapshot) {
     RolledBack commits = file.discardUnsent(snapshot, self);
     if (!commits.isEmpty()) {
       rows.addAndGet(commits.rows());

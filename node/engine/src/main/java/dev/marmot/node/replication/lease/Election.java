@@ -225,4 +225,8 @@ public final class Election {
     bidding = on;
     wake.run();
   }
+
+  public boolean isBidding() {
+    return bidding;
+  }
 }

@@ -158,6 +158,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     STANDBY_STOPS,
     /** A snapshot from behind such a term removes the unsent commits, too. */
     INSTALL_ROLLS_BACK,
+    /** The application cannot write between that removal and the end of the installation. */
+    ROLLBACK_REFUSES_WRITES,
     /** No part of a single writer's transaction counts before the last one is in the order log. */
     PARTS_AWAIT_THE_LAST,
     /** A kept row of a deposed primary takes no unique value from a row of its successor. */

@@ -75,7 +75,7 @@ public final class Interrupted {
   }
 
   /** The same for the installation of a snapshot, whose commit can be struck, too. */
-  SnapshotTarget aroundInstall(SnapshotTarget store) {
+  public SnapshotTarget aroundInstall(SnapshotTarget store) {
     return around(SnapshotTarget.class, store);
   }
 

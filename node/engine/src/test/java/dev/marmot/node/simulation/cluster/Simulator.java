@@ -282,10 +282,10 @@ final class Simulator implements AutoCloseable {
   private boolean isIdle() {
     List<SqliteReplicaStore> stores = servers.stream().map(it -> it.process().store).toList();
     return raft.isIdle()
-        && !roles.isSwitching()
         && servers.stream().allMatch(it -> it.process().isIdleAt(raft.position()))
         && elections.map(it -> it.isServed(stores.get(0).state().writers())).orElse(true)
-        && stores.stream().noneMatch(it -> UncertainTables.compare(it, stores));
+        && stores.stream().noneMatch(it -> UncertainTables.compare(it, stores))
+        && !roles.isSwitching();
   }
 
   private void advance(Duration time) {

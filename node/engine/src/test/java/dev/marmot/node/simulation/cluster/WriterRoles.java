@@ -39,6 +39,7 @@ final class WriterRoles {
   private WriterTerm term = WriterTerm.NONE;
   private @Nullable Switch wanted;
   private long drainedAt;
+  private long unmergedUpTo;
 
   WriterRoles(
       List<SqliteServer> servers, SimulatedRaft raft, Applications applications, RunLog log) {
@@ -78,6 +79,7 @@ final class WriterRoles {
     wanted = new Switch(term, primary, forced);
     drained.clear();
     drainedAt = -1;
+    unmergedUpTo = Long.MAX_VALUE;
     log.note("switch to primary " + primary + (forced ? ", forced" : ""));
     applications.round().primary(server.id);
     if (primary != 0 && forced) {
@@ -106,7 +108,9 @@ final class WriterRoles {
             && !process.applier.fencing().isDue()
             && stoppedIn.getOrDefault(server.id, -1L) < seen.number();
     process.store.refuseWrites(open ? Optional.empty() : Optional.of("cannot write: standby"));
-    if (drains && process.hasSentAll()) {
+    if (drains && process.hasSentAll() && process.store.schema().uncertain().isEmpty()) {
+      process.store.sync();
+      server.synced();
       drained.add(server.id);
     }
     if (next != null && drained.containsAll(stopping) && hasCaughtUp(next, server)) {
@@ -115,7 +119,8 @@ final class WriterRoles {
   }
 
   /**
-   * A first primary proposes its term once it has applied what was ordered when the others stopped.
+   * A first primary proposes its term once it has applied what was ordered when the others stopped,
+   * then its own commits up to then, and the repairs that it cannot make itself.
    */
   private boolean hasCaughtUp(Switch next, SqliteServer server) {
     if (next.primary() == 0 || next.from().hasPrimary()) {
@@ -124,7 +129,14 @@ final class WriterRoles {
     if (drainedAt < 0) {
       drainedAt = raft.position();
     }
-    return server.id == next.primary() && server.process().applier.state().position() >= drainedAt;
+    SqliteProcess process = server.process();
+    if (server.id != next.primary() || process.position() < drainedAt) {
+      return false;
+    }
+    // A power loss can take the newest commits out of the change log.
+    unmergedUpTo = Math.min(unmergedUpTo, process.store.newestSeq());
+    return process.applier.state().newestOwnSeq() >= unmergedUpTo
+        && !process.store.kept().awaitsRepair();
   }
 
   /** The nodes that have to send their last commits first. */

@@ -1,11 +1,15 @@
 package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.node.simulation.cluster.Interrupted;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.SnapshotTarget;
+import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -121,6 +125,43 @@ final class DeposedPrimaryTest {
     failOver(true);
 
     assertThat(rows(2)).contains("2:unsent");
+  }
+
+  /** Node 1's application updates an unsent user between the two steps of the rollback. */
+  private List<String> rowsAfterAWriteDuringTheRollback(Set<Rule> leftOut) throws SQLException {
+    start(true, leftOut);
+    failOver(true);
+    Interrupted racing =
+        new Interrupted(
+            new Interrupted.Listener() {
+              @Override
+              public void synced() {}
+
+              @Override
+              public void beforeTransaction() {
+                assertThatCode(() -> write(1, "UPDATE users SET name='kept' WHERE name='too'"))
+                    .doesNotThrowAnyException();
+              }
+            });
+    try (StagedReplica staged = node(2).store().stage()) {
+      SnapshotTarget file = racing.aroundInstall(node(1).store());
+      assertThat(node(1).applier().install(file, staged.seal(), false)).isTrue();
+    }
+    write(1, "INSERT INTO users VALUES(10, 'session')");
+    work(1, 2);
+    return rows(2);
+  }
+
+  @Test
+  void writeDuringARollback_isRefused() throws SQLException {
+    assertThat(rowsAfterAWriteDuringTheRollback(Set.of()))
+        .containsExactly("1:ann", "2:bob", "10:session");
+  }
+
+  @Test
+  void withoutItsRule_aWriteDuringARollbackKeepsAnUnsentRow() throws SQLException {
+    assertThat(rowsAfterAWriteDuringTheRollback(Set.of(Rule.ROLLBACK_REFUSES_WRITES)))
+        .contains("3:kept");
   }
 
   /** Node 1 sends some of the ten parts of a transaction, and node 2 applies what it can. */

@@ -64,7 +64,11 @@ final class PrimaryTermsTest {
     return Rule.ofTerms().stream()
         .filter(
             rule ->
-                !Set.of(Rule.FENCED_NODE_STOPS, Rule.PARTS_AWAIT_THE_LAST, Rule.UNSENT_ROWS_YIELD)
+                !Set.of(
+                        Rule.FENCED_NODE_STOPS,
+                        Rule.PARTS_AWAIT_THE_LAST,
+                        Rule.UNSENT_ROWS_YIELD,
+                        Rule.ROLLBACK_REFUSES_WRITES)
                     .contains(rule));
   }
 
