@@ -67,14 +67,17 @@ public final class PossibleDeletes implements AutoCloseable {
   }
 
   /**
-   * Makes each in a range of the log an ordinary row, or one of no table. In a write transaction.
+   * Makes each in a range of the log an ordinary delete, or a row of no table. In a write
+   * transaction.
    */
   public void settle(long after, long upTo) throws SQLException {
     List<Long> found = new ArrayList<>();
     numbers.bind(1, after).bind(2, upTo).forEach(row -> found.add(row.number(0)));
     found.retainAll(tables.keySet());
     String sql =
-        "UPDATE main.__marmot_change_log SET tbl=CASE WHEN %s THEN ?4 ELSE ?3 END WHERE seq>?1 AND seq<=?2 AND tbl=?3+"
+        "UPDATE main.__marmot_change_log SET tbl=CASE WHEN %s THEN ?4 ELSE ?3 END, mark=mark+"
+            + HookSql.DELETED
+            + " WHERE seq>?1 AND seq<=?2 AND tbl=?3+"
             + HookSql.POSSIBLE;
     for (long number : found) {
       prepared(updates, number, sql)
