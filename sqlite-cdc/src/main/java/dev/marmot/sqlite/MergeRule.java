@@ -172,6 +172,8 @@ public enum MergeRule {
   ORDERED_COUNTERS_ARE_KNOWN,
   /** A pending update would revive a row whose delete and resend a snapshot brings. */
   RESENT_DELETES_STAY,
+  /** An outdated repair would stay visible while the newer row collides with an unsent one. */
+  OUTDATED_REPAIRS_ARE_WITHDRAWN,
   /** An update would revive a row that was deleted while its table had no triggers. */
   UNSEEN_DELETES_WIN,
   /** Orphans would stay where a snapshot brings the concurrent write. */

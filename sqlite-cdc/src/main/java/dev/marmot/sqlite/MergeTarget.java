@@ -114,6 +114,12 @@ public interface MergeTarget {
   /** Whether the key is pending, and only because of {@link #sendRepair}. */
   boolean isRepair(ReplicaRow row);
 
+  /**
+   * Makes a key that {@link #isRepair} pending no more. A version that is captured already may
+   * still be ordered.
+   */
+  void withdrawRepair(ReplicaRow row);
+
   /** A conflicting write of the row could not be undone. The status warns of that. */
   void notUndone(Conflict conflict);
 

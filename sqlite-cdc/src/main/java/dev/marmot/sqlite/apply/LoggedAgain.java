@@ -79,6 +79,14 @@ final class LoggedAgain {
     }
   }
 
+  void removePending(RowKey canonical) {
+    if (pending.remove(canonical)) {
+      repairs.remove(canonical);
+      rows.removeIf(
+          row -> row.merged() != null && row.merged().rowKey(row.key()).equals(canonical));
+    }
+  }
+
   boolean isRepair(RowKey key) {
     return repairs.contains(key);
   }

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
@@ -17,6 +18,7 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
 import dev.marmot.sqlite.patch.TableRules;
 import dev.marmot.sqlite.schema.SqlTokens;
+import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -381,6 +383,37 @@ final class SqliteMerging implements MergeTarget {
     return stored.logged().isEmpty()
         ? now
         : recall(row, rows -> rows.onlyRepairs(row.image(), covered)).orElse(false);
+  }
+
+  @Override
+  public void withdrawRepair(ReplicaRow row) {
+    TableRow stored = (TableRow) row;
+    in.side().again().removePending(stored.key());
+    if (stored.logged().isPresent()) {
+      in.open().run("withdraw a repair", () -> cancelLogRows(stored));
+      row.settle();
+    }
+    state.lost().add(row.image().keyHash());
+  }
+
+  /** Reads all pending rows, since the change log has no index for its keys. */
+  private void cancelLogRows(TableRow row) throws SQLException {
+    ChangeLog changeLog = state.changeLog();
+    TableWriter table = row.table();
+    int arity = RowReader.keyArity(table.schema());
+    List<Long> found = new ArrayList<>();
+    changeLog.tailWithCauses(
+        covered,
+        (seq, number, cause, logged) -> {
+          if (number == table.schema().id()
+              && table.rowKey(changeLog.key(logged, arity)).equals(row.key())) {
+            found.add(seq);
+          }
+          return seq < in.side().newest();
+        });
+    for (long seq : found) {
+      changeLog.cancel(seq);
+    }
   }
 
   @Override

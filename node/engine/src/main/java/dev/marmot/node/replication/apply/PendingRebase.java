@@ -16,6 +16,7 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -110,7 +111,9 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       return seen;
     }
     if (isOutdatedRepair(row, groups.get(), seen, local.get(), ordered)) {
-      return write(ordered.content(), local.get()) ? ordered.content() : seen;
+      return write(ordered.content(), local.get()) || defer(ordered.content())
+          ? ordered.content()
+          : seen;
     }
     ColumnGroups.Rebased rebased =
         groups.get().rebase(seen.values(), local.get().values(), ordered.values());
@@ -133,6 +136,37 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
         && !RowPatches.isBasedOn(
             local.edited(groups.diff(seen.values(), local.values()), false), ordered)
         && target.keeps(MergeRule.PENDING_REPAIRS_YIELD);
+  }
+
+  /**
+   * Where only later claims of this node are in its way, the ordered row waits as if it had never
+   * been repaired. The key must not stay pending: its missing row would be sent as a delete.
+   */
+  private boolean defer(RowImage ordered) {
+    ReplicaRow row = tx.row(ordered);
+    if (!target.keeps(MergeRule.OUTDATED_REPAIRS_ARE_WITHDRAWN) || !isFirstClaim(row)) {
+      return false;
+    }
+    target.withdrawRepair(row);
+    row.unhide();
+    row.unskip();
+    row.delete();
+    row.park(0);
+    repair.written(ordered);
+    return true;
+  }
+
+  private boolean isFirstClaim(ReplicaRow row) {
+    try {
+      List<ReplicaRow> colliders = row.colliders();
+      return !colliders.isEmpty()
+          && colliders.stream().allMatch(it -> it.pending().isPresent() && !target.isRepair(it))
+          && row.parkedColliders().isEmpty()
+          && row.hiddenColliders().isEmpty()
+          && target.rememberedColliders(row).isEmpty();
+    } catch (RowRefusedException e) {
+      return false; // the ordered row is tried again when the key is settled
+    }
   }
 
   private static boolean fits(RowImage local, RowImage other) {

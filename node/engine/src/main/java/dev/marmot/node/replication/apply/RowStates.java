@@ -132,9 +132,10 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
           ? estimate(row)
           : window.unmerged().at(sent, window.positionOf(sent));
     }
-    // Under a key that was cancelled, this file has the node's own patch already.
-    boolean unknown =
-        race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : applying.own());
+    // Under a key that was cancelled, this file has the node's own patch already, but no
+    // repair that it has withdrawn.
+    boolean hasPatch = applying.own() && !row.image().isRepair();
+    boolean unknown = race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : hasPatch);
     return unknown ? Optional.empty() : Optional.of(row.stored().orElse(row.image().keyOnly()));
   }
 
