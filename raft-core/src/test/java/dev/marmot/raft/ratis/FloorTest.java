@@ -11,12 +11,14 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -165,6 +167,37 @@ final class FloorTest {
                 cluster.seen(3, SHARD).stream()
                     .anyMatch(it -> it.text().equals("from the late one")));
     assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void stoppedAfterStoringTheLeadersFloor_goesOnFromIt() throws IOException {
+    cluster.start(1, 2, 3);
+    cluster.awaitSettled();
+    cluster.node(1).transferLeadership(SHARD, new NodeId(1)).toCompletableFuture().join();
+    cluster.awaitLeaders();
+    cluster.propose(1, SHARD, "early");
+    cluster.awaitSeen(3, SHARD, "early");
+    cluster.stop(3);
+    long last = fill(1, SHARD, 12);
+    raise(SHARD, last, 50, 1);
+    awaitFloor(1, SHARD, last - 6);
+    Path floor = find(directory, "floor");
+    Path late = directory.resolve("n3").resolve(directory.resolve("n1").relativize(floor));
+    Files.copy(floor, late);
+
+    cluster.start(3);
+    cluster.propose(1, SHARD, "after");
+
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> cluster.seen(3, SHARD).stream().anyMatch(it -> it.text().equals("after")));
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  private static Path find(Path below, String name) throws IOException {
+    try (Stream<Path> files = Files.walk(below)) {
+      return files.filter(it -> it.endsWith(name)).findAny().orElseThrow();
+    }
   }
 
   /** An answer that Ratis never fetches, as when the leader changes at the wrong moment. */

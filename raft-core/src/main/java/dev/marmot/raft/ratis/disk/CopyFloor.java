@@ -57,11 +57,15 @@ public final class CopyFloor {
   public synchronized void open(Path groupDirectory) throws IOException {
     group = groupDirectory;
     notDue = null;
-    Path file = file(groupDirectory);
-    if (Files.exists(file)) {
-      stored = CopyStart.of(LogFloor.parseFrom(Files.readAllBytes(file)));
-    }
+    stored = read(groupDirectory).orElse(stored);
     published = stored;
+  }
+
+  static Optional<CopyStart> read(Path groupDirectory) throws IOException {
+    Path file = file(groupDirectory);
+    return Files.exists(file)
+        ? Optional.of(CopyStart.of(LogFloor.parseFrom(Files.readAllBytes(file))))
+        : Optional.empty();
   }
 
   static Path file(Path groupDirectory) {

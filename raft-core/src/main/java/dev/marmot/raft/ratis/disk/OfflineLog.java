@@ -106,8 +106,7 @@ final class OfflineLog {
             }
             kept[0] = kept[0] < 0 ? entry.getIndex() : kept[0];
             kept[1] = entry.getIndex();
-            int size = entry.getSerializedSize();
-            kept[2] += size + CodedOutputStream.computeUInt32SizeNoTag(size) + CHECKSUM_BYTES;
+            kept[2] += bytes(entry);
           });
       if (kept[0] < 0) {
         Files.delete(file);
@@ -115,6 +114,40 @@ final class OfflineLog {
         shorten(file, kept[2], "log_" + kept[0] + "-" + kept[1]);
       }
     }
+  }
+
+  /**
+   * Takes away all entries if there is a gap between the last one and an index. Ratis (3.3.0) keeps
+   * the open segment then, and can never append to it. A segment that cannot be read to its end
+   * stays. May be repeated after it broke off.
+   */
+  void dropIfBehind(long index) throws IOException {
+    List<LogSegmentPath> segments = segments();
+    if (segments.isEmpty()) {
+      return;
+    }
+    LogSegmentPath newest = segments.get(segments.size() - 1);
+    long[] next = {LogFiles.segments(group).get(segments.size() - 1).start()};
+    long[] read = {SegmentedRaftLogFormat.getHeaderLength()};
+    if (next[0] >= index) {
+      return;
+    }
+    read(
+        newest,
+        entry -> {
+          next[0] = entry.getIndex() + 1;
+          read[0] += bytes(entry);
+        });
+    if (next[0] < index && read[0] == Files.size(newest.getPath())) {
+      for (LogSegmentPath segment : segments) {
+        Files.delete(segment.getPath());
+      }
+    }
+  }
+
+  private static int bytes(LogEntryProto entry) {
+    int size = entry.getSerializedSize();
+    return size + CodedOutputStream.computeUInt32SizeNoTag(size) + CHECKSUM_BYTES;
   }
 
   private static void shorten(Path file, long bytes, String name) throws IOException {

@@ -180,8 +180,8 @@ public final class RaftDirectory implements AutoCloseable {
   }
 
   /**
-   * Repairs what a crash leaves behind: in the last write to a log, and in the first moments of
-   * one.
+   * Repairs what a crash leaves behind: in the last write to a log, in the first moments of one,
+   * and between storing a leader's floor and going on from it.
    *
    * @param founders members of logs that do not say who theirs are; none when this node waits to be
    *     added
@@ -196,6 +196,10 @@ public final class RaftDirectory implements AutoCloseable {
   /** The same for one log that nobody has open. */
   public void mend(LogId log) throws IOException {
     TornTail.cut(group(log));
+    Optional<CopyStart> start = CopyFloor.read(group(log));
+    if (start.isPresent()) {
+      new OfflineLog(group(log)).dropIfBehind(start.get().floor().index());
+    }
     if (!founders.isEmpty()) {
       completeGroup(group(log), members());
     }
