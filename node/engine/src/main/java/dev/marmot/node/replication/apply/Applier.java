@@ -48,6 +48,7 @@ public final class Applier {
   private final Migrations migrations;
   private final Fencing fencing;
   private @Nullable WriterWindow window;
+  private RecentMoves moves = new RecentMoves();
   private long heldNanos;
   private long freedNanos;
   private final AtomicLong changeSets = new AtomicLong();
@@ -214,12 +215,15 @@ public final class Applier {
       List<Plan.Entry> behind, WriterWindow writers, @Nullable PreparedMigration migration) {
     Batch batch;
     writers.mark();
+    moves.begin(store.state().position());
     try {
       batch = transact(echoes.next(), behind, writers, migration);
     } catch (WriteYieldedException e) {
+      moves.rollBack();
       window = writers.rollBack() ? window : null;
       throw e;
     } catch (RuntimeException e) {
+      moves.rollBack();
       window = null; // the transaction is rolled back: start again from what is stored
       throw e;
     } finally {
@@ -295,6 +299,7 @@ public final class Applier {
     chunks.breakHolds();
     migrations.installed(theirs.position());
     window = null; // whatever comes of it, what is stored counts
+    moves = new RecentMoves();
     try (InstallTransaction tx = file.install(snapshot, observer::removing)) {
       new InstallRules(tx, writers, self, rules).install(mine, theirs);
       tx.commit();
@@ -373,7 +378,7 @@ public final class Applier {
     ReplicaState state = store.state();
     // The store's window begins later than this one when it has lost its writers.
     if (current == null || current.start() < state.windowStart()) {
-      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart());
+      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart(), moves);
       window = current;
     }
     return current;

@@ -156,7 +156,7 @@ final class Collisions {
       if (other.pending().isEmpty() && !own && isAboutToChange(other.image())) {
         displace(other, row.image());
       } else if ((own && !step.claims() && claim(other).isPresent())
-          || (other.pending().isEmpty() && undo.waits(row))
+          || undo.waits(row)
           || (other.pending().isPresent() && !cameFirst(other, row, target))) {
         outcome = Outcome.BLOCKED;
       } else if (target.isCopy()) {

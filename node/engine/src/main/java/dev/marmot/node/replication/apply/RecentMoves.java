@@ -3,7 +3,9 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.codec.Slicer;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -20,6 +22,11 @@ final class RecentMoves {
 
   /** The changes of keys, by the hashes of the new ones. */
   private final Map<Long, Move> arrivals = new LinkedHashMap<>();
+
+  /** Puts back the committed moves that the open transaction has replaced. */
+  private final List<Runnable> replaced = new ArrayList<>();
+
+  private long committed = -1;
 
   /**
    * @param outline has the key and the edit
@@ -39,14 +46,35 @@ final class RecentMoves {
     put(arrivals, newKeyHash, new Move(row.keyOnly().edited(row.edit(), false), position, file));
   }
 
-  private static void put(Map<Long, Move> newest, long keyHash, Move move) {
-    newest.remove(keyHash);
+  private void put(Map<Long, Move> newest, long keyHash, Move move) {
+    remove(newest, keyHash);
     if (Slicer.rawBytes(move.outline()) <= MOST_BYTES) {
       newest.put(keyHash, move);
     }
     if (newest.size() > MOST_ROWS) {
-      newest.remove(newest.keySet().iterator().next());
+      remove(newest, newest.keySet().iterator().next());
     }
+  }
+
+  private void remove(Map<Long, Move> newest, long keyHash) {
+    Move former = newest.remove(keyHash);
+    if (former != null && former.position() <= committed) {
+      replaced.add(() -> newest.put(keyHash, former));
+    }
+  }
+
+  /** A transaction begins with the entries after this position. */
+  void begin(long position) {
+    committed = position;
+    replaced.clear();
+  }
+
+  /** Forgets what that transaction has added, since it will be applied again. */
+  void rollBack() {
+    moves.values().removeIf(move -> move.position() > committed);
+    arrivals.values().removeIf(move -> move.position() > committed);
+    replaced.forEach(Runnable::run);
+    replaced.clear();
   }
 
   /** The change that has given a row this key. */

@@ -47,7 +47,7 @@ public final class WriterWindow {
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
 
   private final RepeatedWrites repeated = new RepeatedWrites();
-  private final RecentMoves moves = new RecentMoves();
+  private final RecentMoves moves;
   private final UnmergedPatches unmerged = new UnmergedPatches();
 
   private long start;
@@ -62,6 +62,14 @@ public final class WriterWindow {
   private long markedRepeats;
 
   public WriterWindow(int capacity, List<WriterEntry> stored, long start) {
+    this(capacity, stored, start, new RecentMoves());
+  }
+
+  /**
+   * @param moves are not stored, so they come from the window that this one replaces
+   */
+  WriterWindow(int capacity, List<WriterEntry> stored, long start, RecentMoves moves) {
+    this.moves = moves;
     this.capacity = capacity;
     this.start = start;
     stored.forEach(this::insert);

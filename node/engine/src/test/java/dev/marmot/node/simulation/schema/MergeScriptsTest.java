@@ -167,6 +167,7 @@ final class MergeScriptsTest {
       case "sends" -> cluster.order(node.id);
       case "proposes" -> cluster.send(node.id);
       case "applies" -> node.catchUp();
+      case "fails" -> node.failToApply();
       case "races" -> race(node, cluster.file(node.id), words[2]);
       case "refuses" -> node.store().refuseWrites(Optional.of("standby"));
       case "leads" -> cluster.makePrimary(node.id);

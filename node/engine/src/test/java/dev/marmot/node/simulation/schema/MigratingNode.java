@@ -1,6 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.node.format.WireFeature;
@@ -21,6 +22,7 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.ChecksumMismatchException;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
@@ -74,6 +76,8 @@ final class MigratingNode implements AutoCloseable {
 
   /** Whether schema changes wait here until somebody lets them be made. */
   private boolean holds;
+
+  private boolean failsCommit;
 
   private boolean standsStill;
   private boolean powerLosses = true;
@@ -333,6 +337,13 @@ final class MigratingNode implements AutoCloseable {
     }
   }
 
+  /** Applies a transaction that fails just before its commit, as on a full disk. */
+  void failToApply() {
+    failsCommit = true;
+    assertThatThrownBy(this::catchUp).hasMessage("the disk is full");
+    failsCommit = false;
+  }
+
   void settle() {
     guarded(() -> life().applier().settle());
   }
@@ -356,6 +367,13 @@ final class MigratingNode implements AutoCloseable {
   }
 
   private final class Holding implements Applier.Observer {
+    @Override
+    public void removing(List<Conflict> rows) {
+      if (failsCommit) {
+        throw new IllegalStateException("the disk is full");
+      }
+    }
+
     @Override
     public boolean mayFollow(List<OrderedSchema> changes) {
       standsStill = holds;
