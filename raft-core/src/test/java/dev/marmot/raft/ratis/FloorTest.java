@@ -121,15 +121,7 @@ final class FloorTest {
 
   @Test
   void lagBehindFloor_waitsForTheNode_thenSkips() throws IOException {
-    cluster.start(1, 2, 3);
-    cluster.awaitSettled();
-    // What is moved by hand stays, so no proposal meets a change of leader.
-    cluster.node(1).transferLeadership(SHARD, new NodeId(1)).toCompletableFuture().join();
-    cluster.awaitLeaders();
-    cluster.propose(1, SHARD, "early");
-    cluster.awaitSeen(3, SHARD, "early");
-    cluster.stop(3);
-    long last = fill(1, SHARD, 12);
+    long last = leaveThirdNodeBehind();
     raise(SHARD, last, 50, 1, 2);
     int leader = cluster.leader(SHARD);
     awaitFloor(leader, SHARD, last - 6);
@@ -171,14 +163,7 @@ final class FloorTest {
 
   @Test
   void stoppedAfterStoringTheLeadersFloor_goesOnFromIt() throws IOException {
-    cluster.start(1, 2, 3);
-    cluster.awaitSettled();
-    cluster.node(1).transferLeadership(SHARD, new NodeId(1)).toCompletableFuture().join();
-    cluster.awaitLeaders();
-    cluster.propose(1, SHARD, "early");
-    cluster.awaitSeen(3, SHARD, "early");
-    cluster.stop(3);
-    long last = fill(1, SHARD, 12);
+    long last = leaveThirdNodeBehind();
     raise(SHARD, last, 50, 1);
     awaitFloor(1, SHARD, last - 6);
     Path floor = find(directory, "floor");
@@ -192,6 +177,19 @@ final class FloorTest {
         .atMost(TestCluster.PATIENCE)
         .until(() -> cluster.seen(3, SHARD).stream().anyMatch(it -> it.text().equals("after")));
     assertThat(cluster.failures).isEmpty();
+  }
+
+  /** Node 1 leads the shard. Returns the last index, which the stopped node 3 lacks. */
+  private long leaveThirdNodeBehind() throws IOException {
+    cluster.start(1, 2, 3);
+    cluster.awaitSettled();
+    // What is moved by hand stays, so no proposal meets a change of leader.
+    cluster.node(1).transferLeadership(SHARD, new NodeId(1)).toCompletableFuture().join();
+    cluster.awaitLeaders();
+    cluster.propose(1, SHARD, "early");
+    cluster.awaitSeen(3, SHARD, "early");
+    cluster.stop(3);
+    return fill(1, SHARD, 12);
   }
 
   private static Path find(Path below, String name) throws IOException {
