@@ -106,6 +106,11 @@
       </dependency>
       <dependency>
         <groupId>dev.marmot</groupId>
+        <artifactId>marmot-directory</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.marmot</groupId>
         <artifactId>marmot-node</artifactId>
         <version>${project.version}</version>
       </dependency>

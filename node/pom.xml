@@ -13,6 +13,7 @@
 
   <modules>
     <module>engine</module>
+    <module>directory</module>
     <module>server</module>
     <module>app</module>
   </modules>

@@ -1,0 +1,122 @@
+package dev.marmot.directory;
+
+import dev.marmot.proto.v1.Cut;
+import dev.marmot.proto.v1.DirectoryState;
+import dev.marmot.proto.v1.OrderItem;
+import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.LogId;
+import dev.marmot.raft.LogPosition;
+import dev.marmot.raft.OrderedLogs;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Proposes the pieces of one cut to the shards, and then its record to the order log. */
+final class CutSender {
+  private static final Logger log = LoggerFactory.getLogger(CutSender.class);
+  private static final int IN_FLIGHT = 8;
+  private static final long RETRY_MILLIS = 20;
+
+  /** Of the entries with a cut; an older version stops at them. */
+  static final int FORMAT = 4;
+
+  private final ReplicaParts parts;
+  private final Cut.Builder cut;
+  private final @Nullable PieceSpool pieces;
+  private final Deque<Integer> unsent = new ArrayDeque<>();
+  private final Map<Integer, Proposal> inFlight = new HashMap<>();
+  private @Nullable CompletableFuture<LogPosition> record;
+  private int turn;
+  private long retryAt;
+
+  private record Proposal(int shard, CompletableFuture<LogPosition> result) {}
+
+  CutSender(ReplicaParts parts, PieceWriter written, long id) throws IOException {
+    DirectoryState state = parts.manifest().state();
+    this.parts = parts;
+    this.cut =
+        Cut.newBuilder()
+            .setTerm(state.getTerm())
+            .setNumber(state.getCuts() + 1)
+            .setNode(parts.options().self())
+            .setId(id);
+    this.turn = Math.floorMod(state.getCuts(), Short.MAX_VALUE);
+    if (written.isOnePiece()) {
+      this.pieces = null;
+      cut.setInlinePiece(written.take());
+    } else {
+      this.pieces = written.finish();
+      for (int piece = 0; piece < pieces.size(); piece++) {
+        unsent.add(piece);
+        cut.addPiecesBuilder();
+      }
+    }
+  }
+
+  long id() {
+    return cut.getId();
+  }
+
+  boolean awaitsShards() {
+    return !unsent.isEmpty() || !inFlight.isEmpty();
+  }
+
+  /** Repeats what has failed: a second copy of a piece or of the record has no effect. */
+  void step() throws IOException {
+    inFlight.entrySet().removeIf(one -> isOver(one.getKey(), one.getValue()));
+    if (record != null && hasFailed(record)) {
+      record = null;
+    }
+    if (parts.now() < retryAt) {
+      return;
+    }
+    OrderedLogs logs = parts.host().logs();
+    while (pieces != null && !unsent.isEmpty() && inFlight.size() < IN_FLIGHT) {
+      int piece = unsent.remove();
+      int shard = turn++ % logs.shards() + 1;
+      inFlight.put(
+          piece,
+          new Proposal(shard, parts.waking(logs.propose(LogId.shard(shard), pieces.get(piece)))));
+    }
+    if (record == null && inFlight.isEmpty()) {
+      OrderLogEntry entry =
+          OrderLogEntry.newBuilder()
+              .setFormat(FORMAT)
+              .addItems(OrderItem.newBuilder().setCut(cut))
+              .build();
+      record = parts.waking(logs.propose(LogId.ORDER, entry.toByteString()));
+    }
+  }
+
+  private boolean isOver(int piece, Proposal proposal) {
+    if (!proposal.result().isDone()) {
+      return false;
+    } else if (hasFailed(proposal.result())) {
+      unsent.add(piece);
+    } else {
+      cut.getPiecesBuilder(piece)
+          .setShard(proposal.shard())
+          .setIndex(proposal.result().join().index());
+    }
+    return true;
+  }
+
+  private boolean hasFailed(CompletableFuture<LogPosition> proposal) {
+    try {
+      var unused = proposal.getNow(LogPosition.NONE);
+      return false;
+    } catch (CompletionException e) {
+      log.atDebug().addKeyValue("reason", Failures.reason(e)).log("proposal failed, retrying");
+      retryAt = parts.now() + RETRY_MILLIS;
+      return true;
+    }
+  }
+}

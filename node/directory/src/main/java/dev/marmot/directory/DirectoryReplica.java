@@ -1,0 +1,307 @@
+package dev.marmot.directory;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
+import dev.marmot.proto.v1.DirectoryCheck;
+import dev.marmot.proto.v1.DirectoryReport;
+import dev.marmot.proto.v1.DirectoryState;
+import dev.marmot.proto.v1.DirectoryStatus;
+import dev.marmot.raft.Floor;
+import dev.marmot.raft.LogId;
+import dev.marmot.raft.LogPosition;
+import dev.marmot.raft.OrderedLogs;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerMethod;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node's copy of the replicated directory. Thread-safe; {@link #step} belongs to one thread,
+ * which alone opens the application's files.
+ */
+public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
+  private static final long STATUS_MILLIS = 5_000;
+  private static final int MOST_WARNINGS = 20;
+  private static final Duration VERIFY = Duration.ofHours(6);
+
+  private final DirectoryOptions options;
+  private final Runnable wake;
+  private final FileTree tree;
+  private final Manifest manifest;
+  private final TreeWatcher watcher;
+  private final UnseenFiles aside;
+  private final LogRetention retention = new LogRetention();
+  private final Queue<Runnable> requests = new ConcurrentLinkedQueue<>();
+  private final Queue<Awaited> awaited = new ConcurrentLinkedQueue<>();
+
+  private volatile @Nullable DirectoryHost host;
+  private volatile Optional<Primary> primary = Optional.empty();
+  private volatile DirectoryView view;
+  private volatile DirectoryReport report = DirectoryReport.getDefaultInstance();
+
+  // Confined to the thread of the steps.
+  private @Nullable Roles roles;
+  private @Nullable ManifestExport export;
+  private @Nullable Verification verification;
+  private long statusAt;
+  private long countedAt = Long.MIN_VALUE;
+
+  private record Awaited(long position, CompletableFuture<Long> reached) {}
+
+  /** What runs between two steps. */
+  @FunctionalInterface
+  private interface Request<T> {
+    T answer() throws IOException;
+  }
+
+  /**
+   * Opens the manifest; changes no file of the application.
+   *
+   * @param wake asks for a step; must not block
+   */
+  public DirectoryReplica(DirectoryOptions options, Runnable wake) throws IOException {
+    this.options = options;
+    this.wake = wake;
+    this.tree = new FileTree(options.root(), options.excluded());
+    this.manifest = new Manifest(Files.createDirectories(options.home()).resolve("manifest.db"));
+    this.watcher = new TreeWatcher(tree, manifest, options.home().resolve("marker"));
+    this.aside = new UnseenFiles(tree, options.home());
+    Optional<String> starting = Optional.of("it is checking its files");
+    this.view =
+        new DirectoryView(
+            manifest.state(),
+            -1,
+            false,
+            false,
+            starting,
+            Optional.empty(),
+            starting,
+            List.of(),
+            DirectoryStatus.newBuilder().setPath(options.root().toString()).build());
+  }
+
+  /** The Raft logs are open; the next step begins to replicate. */
+  public void start(DirectoryHost node) {
+    host = node;
+    wake.run();
+  }
+
+  /** What this node answers to the others. */
+  public Map<String, PeerHandler> handlers() {
+    return Map.ofEntries(
+        DirectoryCalls.REPORT.atOnce(request -> report),
+        DirectoryCalls.BLOCKS.by(request -> ask(() -> BlockFetcher.give(tree, request))),
+        DirectoryCalls.MANIFEST.by(
+            request -> ask(() -> Objects.requireNonNull(export).give(request))),
+        DirectoryCalls.VERIFY.by(request -> ask(this::beginVerification).thenCompose(run -> run)));
+  }
+
+  private <T> CompletableFuture<T> ask(Request<T> request) {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    requests.add(
+        () -> {
+          try {
+            answer.complete(request.answer());
+          } catch (IOException | RuntimeException e) {
+            answer.completeExceptionally(e);
+          }
+        });
+    wake.run();
+    return answer;
+  }
+
+  /**
+   * Does what can be done now.
+   *
+   * @return after how many milliseconds to step again, unless woken before
+   * @throws IllegalStateException with a message for the operator; a later step tries again
+   */
+  public long step() {
+    DirectoryHost node = host;
+    if (node == null) {
+      return Long.MAX_VALUE;
+    }
+    if (roles == null) {
+      ReplicaParts parts = new ReplicaParts(options, node, tree, manifest, watcher, wake);
+      roles = new Roles(parts, aside, retention);
+      export = new ManifestExport(parts);
+    }
+    try {
+      return step(roles, Objects.requireNonNull(export));
+    } catch (IOException | RuntimeException e) {
+      throw failed(roles, e);
+    }
+  }
+
+  private long step(Roles present, ManifestExport donor) throws IOException {
+    for (Runnable request = requests.poll(); request != null; request = requests.poll()) {
+      request.run();
+    }
+    if (verification != null) {
+      present.verify(verification);
+      verification = verification.result().isDone() ? null : verification;
+    }
+    long pause = present.step(!awaited.isEmpty());
+    donor.expire();
+    publish(present);
+    return verification == null ? pause : Math.min(pause, 1);
+  }
+
+  private IllegalStateException failed(Roles present, Exception failure) {
+    String why =
+        failure instanceof FileSystemException
+            ? "%s (%s); check its disk and permissions"
+                .formatted(failure.getMessage(), failure.getClass().getSimpleName())
+            : failure.getMessage();
+    IllegalStateException thrown =
+        new IllegalStateException(
+            "cannot replicate %s: %s".formatted(options.root(), why), failure);
+    try {
+      present.recover(failure);
+      publish(present);
+    } catch (IOException | RuntimeException e) {
+      thrown.addSuppressed(e);
+    }
+    return thrown;
+  }
+
+  private void publish(Roles present) throws IOException {
+    DirectoryView last = view;
+    DirectoryState state = manifest.state();
+    long position = present.isRestored() ? state.getPosition() : last.position();
+    Optional<String> problem = present.problem();
+    List<String> warnings = last.warnings();
+    DirectoryStatus totals = last.totals();
+    if (options.now() >= statusAt || !problem.equals(last.problem())) {
+      statusAt = options.now() + STATUS_MILLIS;
+      warnings =
+          Stream.of(
+                  aside.warning().stream(),
+                  tree.warnings(),
+                  present.primary().stream().flatMap(Primary::warnings))
+              .flatMap(Function.identity())
+              .limit(MOST_WARNINGS)
+              .toList();
+      if (countedAt != state.getCuts() || totals.getMissingBytes() > 0 || problem.isPresent()) {
+        countedAt = state.getCuts();
+        totals = manifest.totals().setPath(totals.getPath()).build();
+      }
+    }
+    primary = present.primary();
+    report = present.report();
+    view =
+        new DirectoryView(
+            state,
+            position,
+            present.hasCaughtUp(),
+            present.isServing(),
+            present.obstacle(),
+            present.fault(),
+            problem,
+            warnings,
+            totals);
+    awaited.removeIf(
+        one ->
+            one.reached().isDone()
+                || (one.position() <= position && one.reached().complete(position)));
+  }
+
+  public DirectoryView view() {
+    return view;
+  }
+
+  /**
+   * Call before the application sees a request, and call the result once it has answered. That
+   * completes with a position when everything in the directory is on a majority. It fails unless
+   * this node has been the primary all along.
+   */
+  public Supplier<CompletableFuture<Long>> begin() {
+    Optional<Primary> then = primary;
+    return () ->
+        then.map(Primary::confirm)
+            .orElseGet(() -> CompletableFuture.failedFuture(Primary.notPrimary(options.self())));
+  }
+
+  /** Completes when this node has nothing left to send; at once on a standby. */
+  public CompletableFuture<Long> flush() {
+    return primary
+        .map(Primary::confirm)
+        .orElseGet(() -> CompletableFuture.completedFuture(view.state().getPosition()));
+  }
+
+  /** Completes when the files have reached a position; gives up after ten minutes. */
+  public CompletableFuture<Long> reached(long position) {
+    long now = view.position();
+    if (now >= position) {
+      return CompletableFuture.completedFuture(now);
+    }
+    CompletableFuture<Long> reached = new CompletableFuture<Long>().orTimeout(10, TimeUnit.MINUTES);
+    awaited.add(new Awaited(position, reached));
+    wake.run();
+    return reached;
+  }
+
+  /** Lets a former primary's files count although they differ; false unless it waits for that. */
+  public CompletableFuture<Boolean> keepOwnFiles() {
+    return ask(() -> Objects.requireNonNull(roles).keepOwnFiles());
+  }
+
+  private CompletableFuture<DirectoryCheck> beginVerification() {
+    if (manifest.state().getCuts() == 0 || view.fault().isPresent()) {
+      throw new IllegalStateException(view.problem().orElse("it has no files yet"));
+    } else if (verification == null) {
+      verification = new Verification();
+    }
+    return verification.result();
+  }
+
+  /** Has a node read all its files again, and compare them with its manifest. */
+  public static CompletableFuture<DirectoryCheck> verify(PeerMethod.Callee node) {
+    return DirectoryCalls.VERIFY.call(node, Empty.getDefaultInstance(), VERIFY);
+  }
+
+  @Override
+  public void committed(LogId log, LogPosition position, ByteString entry) {
+    wake.run();
+  }
+
+  @Override
+  public CompletionStage<Floor> behind(LogId log, Floor floor) {
+    CompletableFuture<Floor> allowed = retention.behind(log, floor);
+    wake.run();
+    return allowed;
+  }
+
+  @Override
+  public void skipped(LogId log, Floor floor) {
+    wake.run();
+  }
+
+  /** Call after the last step. */
+  @Override
+  public void close() throws IOException {
+    try (manifest;
+        watcher) {
+      if (roles != null) {
+        roles.close();
+        Objects.requireNonNull(export).close();
+      }
+    }
+  }
+}

@@ -1,0 +1,15 @@
+package dev.marmot.directory;
+
+/** The rules that a simulation can leave out (docs/internals/directory.md#rules). */
+public enum DirectoryRule {
+  /** A cut has an effect only in the term in which it was made. */
+  CUTS_OF_THE_TERM,
+  /** A cut has an effect only on the manifest from which it was made. */
+  CUTS_IN_SEQUENCE,
+  /** A confirmation waits for a cut that began after it. */
+  CONFIRM_BY_LATER_CUT,
+  /** A former primary compares its files with the manifest. */
+  AUDIT_AFTER_SERVING,
+  /** A new primary writes all cuts to its files before it serves. */
+  RESTORE_BEFORE_SERVING
+}

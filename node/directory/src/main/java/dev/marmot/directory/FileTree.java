@@ -1,0 +1,173 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The application's directory. No path that it resolves leaves it, also not through a link. */
+final class FileTree {
+  /** The path of the directory itself. */
+  static final String TOP = "";
+
+  private final Path root;
+  private final Exclusions excluded;
+  private final Object identity;
+  private final SortedMap<String, String> uncopied = new TreeMap<>();
+
+  FileTree(Path root, Exclusions excluded) throws IOException {
+    this.root = root.toRealPath();
+    this.excluded = excluded;
+    this.identity = identity();
+  }
+
+  private Object identity() throws IOException {
+    return Files.getAttribute(root, "fileKey");
+  }
+
+  /** Fails unless it is still the directory with which this process started. */
+  void checkRoot() throws IOException {
+    if (!Files.isDirectory(root) || !identity().equals(identity)) {
+      throw new ReplacedDirectoryException(
+          "%s was removed, replaced or unmounted; put it back, or restart this node to download the cluster's files"
+              .formatted(root));
+    }
+  }
+
+  Path root() {
+    return root;
+  }
+
+  static String parent(String path) {
+    return path.substring(0, Math.max(0, path.lastIndexOf('/')));
+  }
+
+  static String child(String parent, String name) {
+    return parent.isEmpty() ? name : parent + "/" + name;
+  }
+
+  /** Whether a path from another node stays below the directory. */
+  static boolean isSafe(String path) {
+    return path.indexOf(0) < 0
+        && Stream.of(path.split("/", -1))
+            .noneMatch(name -> name.isEmpty() || name.equals(".") || name.equals(".."));
+  }
+
+  boolean isExcluded(String path) {
+    return excluded.match(path);
+  }
+
+  /** Empty if it does not exist, or one of its ancestors is no directory. */
+  Optional<FileStat> stat(String path) throws IOException {
+    if (!path.equals(TOP) && (!isSafe(path) || !isDirectory(parent(path)))) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(FileStat.of(root.resolve(path)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    } catch (FileSystemException e) {
+      if (path.equals(TOP) || isDirectory(parent(path))) {
+        throw e;
+      }
+      return Optional.empty(); // a file has just replaced an ancestor
+    }
+  }
+
+  boolean isDirectory(String path) throws IOException {
+    return path.equals(TOP) || is(path, FileStat.Type.DIRECTORY);
+  }
+
+  boolean is(String path, FileStat.Type type) throws IOException {
+    return stat(path).filter(stat -> stat.type() == type).isPresent();
+  }
+
+  /** The caller must not follow a link at the path itself. */
+  Path resolve(String path) throws IOException {
+    if (!path.equals(TOP) && (!isSafe(path) || !isDirectory(parent(path)))) {
+      throw new NoSuchFileException(root + "/" + parent(path), null, "not a directory");
+    }
+    return root.resolve(path);
+  }
+
+  /** Where a link points, in the form in which a standby can create it. */
+  String target(String path) throws IOException {
+    return Path.of(Files.readSymbolicLink(resolve(path)).toString()).toString();
+  }
+
+  /** The paths in a directory that are not excluded; none if it is gone. */
+  List<String> children(String path) throws IOException {
+    List<String> children = new ArrayList<>();
+    try (DirectoryStream<Path> names = Files.newDirectoryStream(resolve(path))) {
+      for (Path name : names) {
+        pathOf(path, name.getFileName()).ifPresent(children::add);
+      }
+    } catch (NoSuchFileException | NotDirectoryException e) {
+      return List.of();
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+    return children;
+  }
+
+  /** Empty if it is excluded, or its name is not text. */
+  Optional<String> pathOf(String parent, Path name) {
+    String path = child(parent, name.toString());
+    if (!isText(name)) {
+      uncopied(path, "its name is not UTF-8; rename it");
+      return Optional.empty();
+    }
+    return Optional.of(path).filter(found -> !isExcluded(found));
+  }
+
+  private static boolean isText(Path name) {
+    try {
+      return Path.of(name.toString()).equals(name);
+    } catch (InvalidPathException e) {
+      return false;
+    }
+  }
+
+  /** Notes for the status why a path does not replicate. */
+  void uncopied(String path, String why) {
+    uncopied.put(path, why);
+  }
+
+  void unreadable(String path) {
+    uncopied(path, "Marmot may not read it; change its owner, or add it to --exclude");
+  }
+
+  boolean isUncopied(String path) {
+    return uncopied.containsKey(path);
+  }
+
+  /** Withdraws that. */
+  void copied(String path) {
+    uncopied.remove(path);
+  }
+
+  Stream<String> warnings() {
+    return uncopied.entrySet().stream()
+        .map(one -> "a failover would lose %s: %s".formatted(one.getKey(), one.getValue()));
+  }
+
+  /** Makes a file's content, or a directory's names, survive a power loss. */
+  static void sync(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, LinkOption.NOFOLLOW_LINKS)) {
+      channel.force(true);
+    }
+  }
+}

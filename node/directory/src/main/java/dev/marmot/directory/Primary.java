@@ -1,0 +1,217 @@
+package dev.marmot.directory;
+
+import dev.marmot.proto.v1.Cut;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The time for which this node's files count: it makes one cut after the other. */
+final class Primary {
+  /** Changes for which no response waits leave after this time. */
+  private static final long GATHER_MILLIS = 50;
+
+  private static final long SWEEP_PAUSE_MILLIS = 60_000;
+  private static final int SWEEP_PATHS = 100;
+  private static final int VERIFY_PATHS = 20;
+
+  private final ReplicaParts parts;
+  private final Manifest manifest;
+  private final Random ids = new SecureRandom();
+  private final Queue<CompletableFuture<Long>> waiting = new ConcurrentLinkedQueue<>();
+  private volatile boolean ended;
+
+  /** The confirmations that the open cut covers. */
+  private final List<CompletableFuture<Long>> covered = new ArrayList<>();
+
+  private Capture capture;
+  private @Nullable CutWriter cut;
+  private @Nullable CutSender sender;
+  private boolean mayEmpty;
+  private long cutAt;
+  private long sweepAt;
+  private String swept = FileTree.TOP;
+
+  /**
+   * @param mayEmpty whether the first cut may remove all files
+   */
+  Primary(ReplicaParts parts, boolean mayEmpty) {
+    this.parts = parts;
+    this.manifest = parts.manifest();
+    this.capture = new Capture(parts);
+    this.mayEmpty = mayEmpty;
+    this.sweepAt = parts.now() + SWEEP_PAUSE_MILLIS;
+  }
+
+  /** Completes with a position once everything in the files is on a majority. Thread-safe. */
+  CompletableFuture<Long> confirm() {
+    CompletableFuture<Long> confirmed = new CompletableFuture<>();
+    waiting.add(confirmed);
+    if (ended) {
+      confirmed.completeExceptionally(notPrimary(parts.options().self()));
+    }
+    parts.wake().run();
+    return confirmed;
+  }
+
+  static IllegalStateException notPrimary(int node) {
+    return new IllegalStateException(
+        "cannot confirm the writes: node %d is not the primary, and sets aside what it has not sent; look on the primary whether they took effect"
+            .formatted(node));
+  }
+
+  /** Returns after how many milliseconds to step again. */
+  long step() throws IOException {
+    if (sender == null) {
+      if (cut == null && !begin()) {
+        return GATHER_MILLIS;
+      } else if (!collect(Objects.requireNonNull(cut))) {
+        return Math.min(GATHER_MILLIS, 1 + capture.age() / 10);
+      }
+    }
+    if (sender != null) {
+      sender.step();
+    }
+    return sender == null && !waiting.isEmpty() ? 0 : GATHER_MILLIS;
+  }
+
+  private boolean begin() throws IOException {
+    boolean wanted =
+        !waiting.isEmpty()
+            || !covered.isEmpty()
+            || capture.isVerifying()
+            || manifest.state().getCuts() == 0;
+    if (!wanted && parts.now() < cutAt) {
+      return false;
+    } else if (!wanted) {
+      sweep();
+      if (!capture.hasWork()) {
+        return false;
+      }
+    }
+    takeWaiting();
+    cut = new CutWriter(manifest, parts.options().home());
+    capture.begin();
+    return true;
+  }
+
+  private void takeWaiting() {
+    for (CompletableFuture<Long> next = waiting.poll(); next != null; next = waiting.poll()) {
+      covered.add(next);
+    }
+  }
+
+  /** Looks at stamps now and then: a write through mmap or another hard link raises no event. */
+  private void sweep() {
+    if (parts.now() >= sweepAt) {
+      List<Manifest.Item> items = manifest.after(swept, SWEEP_PATHS);
+      items.forEach(item -> capture.suspect(item.path()));
+      swept = items.isEmpty() ? FileTree.TOP : items.get(items.size() - 1).path();
+      sweepAt = items.isEmpty() ? parts.now() + SWEEP_PAUSE_MILLIS : sweepAt;
+    }
+  }
+
+  private boolean collect(CutWriter open) throws IOException {
+    long start = parts.now();
+    if (!capture.collect(open)) {
+      return false;
+    }
+    cutAt = parts.now() + Math.max(GATHER_MILLIS, parts.now() - start);
+    if (open.isEmpty() && manifest.state().getCuts() > 0) {
+      finish();
+      return true;
+    }
+    parts.tree().checkRoot();
+    open.checkPaths();
+    if (open.emptiesDirectory() && !mayEmpty) {
+      throw new ReplacedDirectoryException(
+          "all files in %s were removed while the application ran; the cluster keeps them"
+              .formatted(parts.tree().root()));
+    }
+    sender = new CutSender(parts, open.pieces(), ids.nextLong());
+    return true;
+  }
+
+  boolean isSending(Cut accepted) {
+    return sender != null && sender.id() == accepted.getId();
+  }
+
+  /** While it has, the manifest must not be committed. */
+  boolean hasOpenCut() {
+    return cut != null;
+  }
+
+  /** Whether the open cut can still be given up without a trace in the order log. */
+  boolean awaitsShards() {
+    return sender != null && sender.awaitsShards();
+  }
+
+  /** The order log has accepted the open cut, or it is empty. */
+  void finish() throws IOException {
+    manifest.commit();
+    if (!parts.options().follows(DirectoryRule.CONFIRM_BY_LATER_CUT)) {
+      takeWaiting();
+    }
+    long position = manifest.state().getPosition();
+    covered.forEach(confirmed -> confirmed.complete(position));
+    covered.clear();
+    mayEmpty = false;
+    closeCut();
+  }
+
+  private void closeCut() throws IOException {
+    CutWriter open = cut;
+    cut = null;
+    sender = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+
+  /** After a failure that has rolled the manifest back; the next cut compares all files. */
+  void startOver() throws IOException {
+    capture = new Capture(parts);
+    parts.watcher().rescan();
+    closeCut();
+  }
+
+  /** Has the next cut read some more files whole. */
+  void verify(Verification run) {
+    if (cut != null || capture.isVerifying()) {
+      return;
+    }
+    for (int i = 0; i < VERIFY_PATHS; i++) {
+      Optional<String> path = run.next(manifest);
+      if (path.isEmpty() && i == 0) {
+        run.finish();
+      }
+      path.ifPresent(next -> capture.verify(next, run));
+    }
+  }
+
+  Optional<String> problem() {
+    return capture.problem();
+  }
+
+  Stream<String> warnings() {
+    return capture.warnings();
+  }
+
+  /** Fails all confirmations. The caller rolls the manifest back. */
+  void end() throws IOException {
+    ended = true;
+    takeWaiting();
+    covered.forEach(
+        confirmed -> confirmed.completeExceptionally(notPrimary(parts.options().self())));
+    covered.clear();
+    closeCut();
+  }
+}

@@ -1,0 +1,134 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps what the cluster has not seen, in one folder for each incident, until it is deleted. */
+final class UnseenFiles {
+  private static final Logger log = LoggerFactory.getLogger(UnseenFiles.class);
+  private static final DateTimeFormatter NAME =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  private final FileTree tree;
+  private final Path folders;
+  private @Nullable Path folder;
+
+  UnseenFiles(FileTree tree, Path home) {
+    this.tree = tree;
+    this.folders = home.resolve("set-aside");
+  }
+
+  /** The copy is on the disk when this returns. */
+  void copy(String path) throws IOException {
+    Path copy = place(path);
+    try {
+      copy(tree.resolve(path), copy);
+    } catch (IOException e) {
+      Files.deleteIfExists(copy); // each try on a full disk would leave a part
+      throw e;
+    }
+    syncParents(copy);
+  }
+
+  /** The same, and removes the original with everything below it. */
+  void move(String path) throws IOException {
+    Path source = tree.resolve(path);
+    Path target = place(path);
+    try {
+      Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
+      if (Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(target)) {
+        FileTree.sync(target);
+      }
+      syncParents(target);
+    } catch (AtomicMoveNotSupportedException e) {
+      copy(source, target);
+      syncParents(target);
+      try (Stream<Path> all = Files.walk(source)) {
+        for (Path one : all.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(one);
+        }
+      }
+    }
+  }
+
+  /** A socket or a device holds no data. */
+  private static void copy(Path source, Path target) throws IOException {
+    FileStat.Type type = FileStat.of(source).type();
+    if (type == FileStat.Type.DIRECTORY) {
+      Files.createDirectory(target);
+      try (DirectoryStream<Path> children = Files.newDirectoryStream(source)) {
+        for (Path child : children) {
+          copy(child, target.resolve(child.getFileName()));
+        }
+      }
+    } else if (type != FileStat.Type.OTHER) {
+      Files.copy(source, target, LinkOption.NOFOLLOW_LINKS, StandardCopyOption.COPY_ATTRIBUTES);
+    }
+    if (type == FileStat.Type.DIRECTORY || type == FileStat.Type.FILE) {
+      FileTree.sync(target);
+    }
+  }
+
+  private Path place(String path) throws IOException {
+    while (folder == null || !isFree(folder, path)) {
+      folder = folders.resolve(NAME.format(Instant.now()));
+    }
+    Path place = folder.resolve(path);
+    Files.createDirectories(folder.resolve(FileTree.parent(path)));
+    log.atWarn()
+        .addKeyValue("path", path)
+        .addKeyValue("copy", place)
+        .log("setting aside a file that differs from the cluster's");
+    return place;
+  }
+
+  private static boolean isFree(Path folder, String path) {
+    for (String at = FileTree.parent(path); !at.isEmpty(); at = FileTree.parent(at)) {
+      if (Files.exists(folder.resolve(at), LinkOption.NOFOLLOW_LINKS)
+          && !Files.isDirectory(folder.resolve(at), LinkOption.NOFOLLOW_LINKS)) {
+        return false;
+      }
+    }
+    return !Files.exists(folder.resolve(path), LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private void syncParents(Path kept) throws IOException {
+    for (Path at = kept; at != null && at.startsWith(folders); at = at.getParent()) {
+      FileTree.sync(Objects.requireNonNull(at.getParent()));
+    }
+  }
+
+  /** Ends the incident. */
+  void finish() {
+    folder = null;
+  }
+
+  Optional<String> warning() throws IOException {
+    try (Stream<Path> kept = Files.list(folders)) {
+      return kept.findAny()
+          .map(
+              any ->
+                  "files that the cluster had not seen, such as a former primary's unconfirmed writes, are in %s; check them, then delete them"
+                      .formatted(folders));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+}

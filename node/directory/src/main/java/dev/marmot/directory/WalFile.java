@@ -1,0 +1,105 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.util.HashMap;
+import java.util.Map;
+
+/** A {@code -wal} file (sqlite.org/fileformat2.html). Frames are numbered from 1. */
+record WalFile(FileChannel file, int pageSize) {
+  private static final int HEADER_BYTES = 32;
+  private static final int FRAME_HEADER_BYTES = 24;
+  private static final int MAGIC = 0x377f0682;
+
+  /** What a range of frames holds. */
+  static final class Frames {
+    /** By page number, which starts at 1. */
+    final Map<Integer, Integer> newest = new HashMap<>();
+
+    int last;
+    int commits;
+
+    /** The size of the database after the last commit, and the smallest after any. */
+    int pages;
+
+    int fewestPages = Integer.MAX_VALUE;
+
+    private void add(int frame, ByteBuffer header) {
+      newest.put(header.getInt(0), frame);
+      last = frame;
+      if (header.getInt(4) != 0) {
+        commits++;
+        pages = header.getInt(4);
+        fewestPages = Math.min(fewestPages, pages);
+      }
+    }
+  }
+
+  private long offset(int frame) {
+    return HEADER_BYTES + (frame - 1L) * (FRAME_HEADER_BYTES + pageSize);
+  }
+
+  long salts() throws IOException {
+    return FileBlocks.read(file, 16, Long.BYTES).getLong(0);
+  }
+
+  byte[] page(int frame) throws IOException {
+    return FileBlocks.read(file, offset(frame) + FRAME_HEADER_BYTES, pageSize).array();
+  }
+
+  /** The frames after one and up to another, as far as they have these salts. */
+  Frames frames(long salts, int after, int upTo) throws IOException {
+    Frames frames = new Frames();
+    frames.last = after;
+    while (frames.last < upTo) {
+      ByteBuffer header = FileBlocks.read(file, offset(frames.last + 1), FRAME_HEADER_BYTES);
+      if (header.getLong(8) != salts || header.getInt(0) <= 0) {
+        break;
+      }
+      frames.add(frames.last + 1, header);
+    }
+    return frames;
+  }
+
+  /** Whether a transaction has written frames that the index does not count yet. */
+  boolean isAheadOf(WalIndex index) throws IOException {
+    return file.size() > 0
+        && (salts() != index.salts()
+            || frames(index.salts(), index.frames(), index.frames() + 1).last > index.frames());
+  }
+
+  /** The frames that SQLite would recover: up to the last commit whose checksums hold. */
+  Frames committed() throws IOException {
+    ByteBuffer header = FileBlocks.read(file, 0, HEADER_BYTES);
+    ByteOrder order = (header.getInt(0) & 1) == 1 ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN;
+    long salts = header.getLong(16);
+    long sum = checksum(0, header, order, 0, 24);
+    boolean valid =
+        (header.getInt(0) & ~1) == MAGIC
+            && header.getInt(8) == pageSize
+            && sum == header.getLong(24);
+    int lastCommit = 0;
+    long size = file.size();
+    for (int frame = 1; valid && offset(frame + 1) <= size; frame++) {
+      ByteBuffer bytes = FileBlocks.read(file, offset(frame), FRAME_HEADER_BYTES + pageSize);
+      sum = checksum(checksum(sum, bytes, order, 0, 8), bytes, order, FRAME_HEADER_BYTES, pageSize);
+      valid = bytes.getLong(8) == salts && sum == bytes.getLong(16);
+      lastCommit = valid && bytes.getInt(4) != 0 ? frame : lastCommit;
+    }
+    return frames(salts, 0, lastCommit);
+  }
+
+  private static long checksum(
+      long start, ByteBuffer bytes, ByteOrder order, int from, int length) {
+    ByteBuffer words = ByteBuffer.wrap(bytes.array()).order(order);
+    int first = (int) (start >>> Integer.SIZE);
+    int second = (int) start;
+    for (int i = from; i < from + length; i += 2 * Integer.BYTES) {
+      first += words.getInt(i) + second;
+      second += words.getInt(i + Integer.BYTES) + first;
+    }
+    return (long) first << Integer.SIZE | Integer.toUnsignedLong(second);
+  }
+}

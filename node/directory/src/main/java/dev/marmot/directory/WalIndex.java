@@ -1,0 +1,66 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.util.Arrays;
+import java.util.Optional;
+
+/**
+ * The header of a {@code -shm} file (sqlite.org/walformat.html). Immutable.
+ *
+ * @param commits counts the transactions, also across restarts of the log
+ * @param frames how many frames of the log are committed
+ * @param pages the size of the database; only valid if there are frames
+ * @param salts mark the frames since the last restart of the log
+ * @param checkpointed how many frames are in the database file
+ */
+record WalIndex(int commits, int frames, int pages, long salts, int checkpointed) {
+  /** A checkpoint needs this byte exclusively to write the database file. */
+  private static final int READ_LOCK_0 = 123;
+
+  /** Every connection holds this byte shared. */
+  private static final int CONNECTED = 128;
+
+  private static final int HEADER_BYTES = 48;
+  private static final int TRIES = 100;
+
+  /** Whether a connection of another process maintains the file. */
+  static boolean isInUse(FileChannel index) throws IOException {
+    try (FileLock alone = index.tryLock(CONNECTED, 1, false)) {
+      return alone == null;
+    }
+  }
+
+  /** Holds checkpoints off until the channel is closed; false if one is running. */
+  static boolean blockCheckpoints(FileChannel index) throws IOException {
+    return index.tryLock(READ_LOCK_0, 1, true) != null;
+  }
+
+  /** Empty while a connection has to rebuild the index. */
+  static Optional<WalIndex> read(FileChannel index) throws IOException {
+    for (int i = 0; i < TRIES; i++) {
+      ByteBuffer first = start(index);
+      byte[] bytes = first.array();
+      if (Arrays.equals(bytes, 0, HEADER_BYTES, bytes, HEADER_BYTES, 2 * HEADER_BYTES)
+          && Arrays.equals(bytes, start(index).array())) {
+        long salts = first.order(ByteOrder.BIG_ENDIAN).getLong(32);
+        first.order(ByteOrder.nativeOrder());
+        return first.get(12) == 0
+            ? Optional.empty()
+            : Optional.of(
+                new WalIndex(
+                    first.getInt(8), first.getInt(16), first.getInt(20), salts, first.getInt(96)));
+      }
+      Thread.onSpinWait();
+    }
+    return Optional.empty();
+  }
+
+  /** Both copies of the header, and the count of checkpointed frames. */
+  private static ByteBuffer start(FileChannel index) throws IOException {
+    return FileBlocks.read(index, 0, 2 * HEADER_BYTES + Integer.BYTES);
+  }
+}

@@ -1,0 +1,129 @@
+package dev.marmot.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class DatabaseImageTest {
+  private static final String NAME = "app.db";
+
+  @TempDir private Path folder;
+  private SqlProcess sqlite;
+  private FileTree tree;
+  private Path database;
+
+  @BeforeEach
+  void createDatabase() throws IOException {
+    sqlite = new SqlProcess(folder);
+    tree = new FileTree(Files.createDirectory(folder.resolve("data")), new Exclusions(List.of()));
+    database = tree.resolve(NAME);
+    sqlite.run(
+        database,
+        "PRAGMA synchronous=OFF",
+        "CREATE TABLE t(id INTEGER PRIMARY KEY, data)",
+        "WITH i(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM i WHERE i < 50) INSERT INTO t SELECT i, randomblob(3000) FROM i");
+  }
+
+  @AfterEach
+  void stopApplication() {
+    sqlite.close();
+  }
+
+  private void update(int id) throws IOException {
+    sqlite.run(database, "UPDATE t SET data = randomblob(3000) WHERE id = " + id);
+  }
+
+  private DatabaseImage open(Optional<WalIndex> since) throws IOException {
+    return DatabaseImage.open(tree, NAME, since, false);
+  }
+
+  private Optional<WalIndex> index() throws IOException {
+    try (DatabaseImage image = open(Optional.empty())) {
+      return image.index();
+    }
+  }
+
+  private static String hash(DatabaseImage image) throws IOException {
+    ByteBuffer all = ByteBuffer.allocate((int) image.length());
+    for (long block = 0; block < image.blocks(); block++) {
+      all.put(image.read(block));
+    }
+    return Listing.hash(all.array());
+  }
+
+  @Test
+  void restartOfTheLog_givesTheChangedPagesUnlessACommitWasOverwritten() throws IOException {
+    sqlite.run(database, "PRAGMA journal_mode=WAL");
+    update(1);
+    update(2);
+    Optional<WalIndex> before = index();
+    update(10);
+    sqlite.run(database, "PRAGMA wal_checkpoint(RESTART)");
+    update(20);
+    try (DatabaseImage image = open(before)) {
+      assertThat(image.changed().orElseThrow().cardinality()).isEqualTo(2);
+      assertThat(hash(image)).isEqualTo(sqlite.hash(database));
+    }
+
+    update(21);
+    update(22);
+    try (DatabaseImage image = open(before)) {
+      assertThat(image.changed()).isEmpty();
+      assertThat(hash(image)).isEqualTo(sqlite.hash(database));
+    }
+  }
+
+  @Test
+  void openTransaction_isLeftOutAndWatched() throws IOException {
+    sqlite.run(database, "PRAGMA journal_mode=WAL", "PRAGMA cache_size=1");
+    update(1);
+    String committed = sqlite.hash(database);
+    sqlite.run(database, "BEGIN", "UPDATE t SET data = randomblob(3000)");
+    try (DatabaseImage image = open(Optional.empty())) {
+      assertThat(hash(image)).isEqualTo(committed);
+      assertThat(image.isCommitPending()).isTrue();
+    }
+  }
+
+  @Test
+  void exclusiveLockingInWalMode_isReadFromTheLog() throws IOException {
+    sqlite.run(
+        database,
+        "PRAGMA locking_mode=EXCLUSIVE",
+        "PRAGMA journal_mode=WAL",
+        "PRAGMA cache_size=1");
+    update(1);
+    sqlite.run(database, "BEGIN", "UPDATE t SET data = randomblob(3000)");
+    String read;
+    try (DatabaseImage image = open(Optional.empty())) {
+      read = hash(image);
+    }
+    sqlite.close(database);
+    assertThat(read).isEqualTo(sqlite.hash(database));
+  }
+
+  @Test
+  void writerThatCrashedInACommit_isRolledBackFirst() throws IOException {
+    String committed = sqlite.hash(database);
+    sqlite.run(database, "PRAGMA cache_size=1", "BEGIN", "UPDATE t SET data = randomblob(3000)");
+    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
+    sqlite.close();
+    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
+
+    assertThat(DatabaseFiles.recover(tree, NAME)).isTrue();
+
+    try (DatabaseImage image = open(Optional.empty())) {
+      assertThat(hash(image)).isEqualTo(committed);
+    }
+  }
+}

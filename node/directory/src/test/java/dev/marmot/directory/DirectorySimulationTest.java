@@ -1,0 +1,49 @@
+package dev.marmot.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** {@code -Dfrom=SEED -Dcount=N} runs other schedules. */
+final class DirectorySimulationTest {
+  @TempDir private Path folder;
+
+  @Test
+  void randomSchedules_loseNoConfirmedWrite() throws IOException {
+    long from = Long.getLong("from", 1);
+    long confirmed = 0;
+    try (SqlProcess sqlite = new SqlProcess(folder)) {
+      for (long seed = from; seed < from + Long.getLong("count", 3); seed++) {
+        try {
+          confirmed += Schedule.play(seed, Set.of(), folder.resolve("cluster"), sqlite);
+        } catch (AssertionError | RuntimeException e) {
+          throw new AssertionError("seed " + seed, e);
+        }
+      }
+    }
+    assertThat(confirmed).isPositive();
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @EnumSource(DirectoryRule.class)
+  void withoutARule_aScheduleFails(DirectoryRule rule) throws IOException {
+    try (SqlProcess sqlite = new SqlProcess(folder)) {
+      assertThatThrownBy(
+              () -> {
+                for (long seed = 1; seed <= 60; seed++) {
+                  Schedule.play(seed, Set.of(rule), folder.resolve("cluster"), sqlite);
+                }
+              })
+          .isInstanceOf(AssertionError.class);
+    }
+  }
+}

@@ -1,0 +1,211 @@
+package dev.marmot.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One seeded run of three nodes with a random application and random faults. The oracle is the list
+ * of states that the application's own directory went through: each new primary must begin with one
+ * of them, and not with one before the last confirmed.
+ */
+final class Schedule {
+  private static final int STEPS = 1_200;
+
+  private final TestCluster cluster;
+  private final SqlProcess sqlite;
+  private final Random chance;
+  private final RandomApplication application;
+  private final List<Confirmation> confirmations = new ArrayList<>();
+
+  /** The texts written into standbys' directories, by node. */
+  private final Map<Integer, Set<String>> planted = new HashMap<>();
+
+  private Run run = new Run(new TreeMap<>());
+  private TestCluster.@Nullable Node running;
+
+  /** The time for which the application runs on one node. */
+  private static final class Run {
+    final List<SortedMap<String, String>> states = new ArrayList<>();
+    int survivor = Integer.MAX_VALUE;
+
+    Run(SortedMap<String, String> first) {
+      states.add(first);
+    }
+  }
+
+  private record Confirmation(Run run, int state, CompletableFuture<Long> result) {}
+
+  private Schedule(TestCluster cluster, SqlProcess sqlite) {
+    this.cluster = cluster;
+    this.sqlite = sqlite;
+    this.chance = cluster.chance;
+    this.application = new RandomApplication(sqlite, chance);
+  }
+
+  /** Returns how many confirmations succeeded. */
+  static long play(long seed, Set<DirectoryRule> leftOut, Path folder, SqlProcess sqlite)
+      throws IOException {
+    try (TestCluster cluster = new TestCluster(folder, 3, new Random(seed))) {
+      cluster.leftOut = leftOut;
+      return new Schedule(cluster, sqlite).play();
+    } finally {
+      sqlite.close(folder);
+      Listing.delete(folder);
+    }
+  }
+
+  private long play() throws IOException {
+    cluster.startWith(cluster.node(1));
+    for (int step = 0; step < STEPS; step++) {
+      step(cluster.node(1 + chance.nextInt(3)));
+      supervise();
+    }
+    stopApplication();
+    cluster.startWith(finalPrimary());
+    supervise();
+    TestCluster.Node primary = Objects.requireNonNull(running);
+    cluster.settle(primary);
+    for (TestCluster.Node node : cluster.nodes) {
+      assertThat(Listing.of(node.root, sqlite)).as("node %d", node.id).isEqualTo(run.states.get(0));
+      List<String> kept = node.setAside();
+      for (String text : planted.getOrDefault(node.id, Set.of())) {
+        assertThat(kept.stream().anyMatch(file -> file.contains(text)))
+            .as(text + " is set aside")
+            .isTrue();
+      }
+    }
+    List<Confirmation> confirmed =
+        confirmations.stream()
+            .filter(one -> one.result().isDone() && !one.result().isCompletedExceptionally())
+            .toList();
+    confirmed.forEach(
+        one ->
+            assertThat(one.run().survivor)
+                .as("the state that survived")
+                .isGreaterThanOrEqualTo(one.state()));
+    return confirmed.size();
+  }
+
+  private TestCluster.Node finalPrimary() throws IOException {
+    for (TestCluster.Node node : cluster.nodes) {
+      if (!node.isUp()) {
+        node.start();
+      }
+    }
+    cluster.rounds(20);
+    cluster.until(() -> cluster.nodes.stream().anyMatch(TestCluster.Node::isCandidate));
+    return cluster.nodes.stream().filter(TestCluster.Node::isCandidate).findFirst().orElseThrow();
+  }
+
+  private void step(TestCluster.Node node) throws IOException {
+    int what = chance.nextInt(200);
+    cluster.pass(chance.nextInt(40));
+    if (what < 30 && running != null) {
+      application.step(running.root);
+      run.states.add(Listing.of(running.root, sqlite));
+      if (chance.nextBoolean()) {
+        confirmations.add(
+            new Confirmation(run, run.states.size() - 1, running.replica().begin().get()));
+      }
+    } else if (what < 70) {
+      if (!cluster.logs.proposals.isEmpty()) {
+        cluster.logs.decide(chance.nextInt(cluster.logs.proposals.size()), chance, true);
+      }
+    } else if (!node.isUp()) {
+      if (what < 80) {
+        node.start();
+      }
+    } else if (what < 195) {
+      IntStream.rangeClosed(0, MemoryLogs.SHARDS)
+          .filter(log -> chance.nextInt(4) > 0)
+          .forEach(node::catchUp);
+      var unused = node.replica().step();
+    } else {
+      fault(node, what);
+    }
+  }
+
+  private void fault(TestCluster.Node node, int what) throws IOException {
+    if (what < 198 && node.isCandidate()) {
+      stopApplication();
+      cluster.elect(node);
+    } else if (what == 198 && cluster.nodes.stream().allMatch(TestCluster.Node::isUp)) {
+      if (node.equals(running)) {
+        stopApplication();
+      }
+      node.stop();
+    } else if (what == 199 && isStandbyOfThree(node)) {
+      plant(node);
+    }
+  }
+
+  /** Data survives the loss of a minority only, so the other two must have it. */
+  private boolean isStandbyOfThree(TestCluster.Node node) {
+    return running != null
+        && !node.equals(running)
+        && !node.view().serving()
+        && node.view().position() == node.view().state().getPosition()
+        && cluster.nodes.stream().allMatch(TestCluster.Node::isCandidate)
+        && planted.keySet().stream().allMatch(id -> id == node.id);
+  }
+
+  private void plant(TestCluster.Node node) throws IOException {
+    Path path = node.root.resolve(List.of("x", "y", "stray").get(chance.nextInt(3)));
+    String text = "planted " + chance.nextLong();
+    if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)
+        || Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
+      Files.writeString(path, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      planted.computeIfAbsent(node.id, id -> new HashSet<>()).add(text);
+    }
+  }
+
+  /** Runs the application where the newest term's primary serves. */
+  private void supervise() throws IOException {
+    if (running != null && !running.isServing()) {
+      assertThat(running.view().state().getWriter())
+          .as("the author of the cut that ended a primary")
+          .satisfiesAnyOf(
+              writer -> assertThat(writer).isEqualTo(Objects.requireNonNull(running).id),
+              writer ->
+                  assertThat(Objects.requireNonNull(running).view().fault().orElse(""))
+                      .contains("behind"));
+      stopApplication();
+    }
+    for (TestCluster.Node node : cluster.nodes) {
+      if (running == null && node.isServing()) {
+        SortedMap<String, String> found = Listing.of(node.root, sqlite);
+        run.survivor = run.states.lastIndexOf(found);
+        assertThat(run.survivor).as("%s among %s", found, run.states).isNotNegative();
+        run = new Run(found);
+        running = node;
+        node.applicationRuns = true;
+      }
+    }
+  }
+
+  private void stopApplication() throws IOException {
+    if (running != null) {
+      application.stop(running.root, chance.nextBoolean());
+      running.applicationRuns = false;
+      running = null;
+    }
+  }
+}
