@@ -17,6 +17,10 @@
       <artifactId>marmot-engine</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.marmot</groupId>
+      <artifactId>marmot-directory</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.dynatrace.hash4j</groupId>
       <artifactId>hash4j</artifactId>
     </dependency>

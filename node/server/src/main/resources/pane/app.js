@@ -162,7 +162,7 @@ function App() {
   if (stranger) return h(Login, { done: () => setStranger(false) });
   if (!status) return h("p", { class: "empty" }, live ? "Connecting …" : "The node is unreachable. Reconnecting …");
   const started = status.members.length > 0;
-  const hasData = started && status.database !== ""; // a witness has none
+  const hasData = started && status.database !== ""; // a witness and a node with a directory have none
   const mayOnData = (role) => may(role) && hasData;
   return h("main", { class: live ? "" : "stale" },
     h("div", { class: "top" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Marmot"),

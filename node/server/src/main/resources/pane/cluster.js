@@ -51,12 +51,15 @@ export function Member({ member, status, history, due, open }) {
     h("dl", { class: "facts number" }, facts(member, told, history, due).flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
     member.reason && h("p", { class: "problem bad" }, member.reason),
     h("div", { class: "actions" },
-      may("operator") && status.database && own === "standby" && !member.nonVoting &&
+      may("operator") && isServer(status) && own === "standby" && !member.nonVoting &&
         h("button", { onClick: () => open({ kind: "primary", node: member.node }) }, "Make primary"),
       may("operator") && canLead(member) && h("button", { onClick: () => open({ kind: "drain", node: member.node }) }, "Drain"),
-      may("admin") && status.database && member.node !== status.node &&
+      may("admin") && isServer(status) && member.node !== status.node &&
         h("button", { onClick: () => open({ kind: "remove", node: member.node }) }, "Remove")));
 }
+
+// A witness has neither a database nor a directory.
+const isServer = (status) => Boolean(status.database || status.directory?.path);
 
 function Replica({ log, member, onClick }) {
   if (!member.reachable) return h("span", { class: "bad" }, "✕ down");

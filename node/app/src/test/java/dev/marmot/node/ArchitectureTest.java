@@ -9,12 +9,14 @@ import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.marmot.directory.DirectoryReplica;
 import dev.marmot.node.cli.Main;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.RowKey;
 import java.net.URL;
 import java.nio.channels.FileChannel;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +30,13 @@ class ArchitectureTest {
     return new ClassFileImporter()
         .withImportOption(location -> !location.contains("/dev/marmot/shaded/"))
         .importUrls(
-            Stream.of(Main.class, Node.class, Replicator.class, LogId.class, RowKey.class)
+            Stream.of(
+                    Main.class,
+                    Node.class,
+                    Replicator.class,
+                    LogId.class,
+                    RowKey.class,
+                    DirectoryReplica.class)
                 .map(ArchitectureTest::module)
                 .toList());
   }
@@ -78,7 +86,7 @@ class ArchitectureTest {
   void jdbc_isKnownToSqliteOnly() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.marmot.sqlite..")
+        .resideOutsideOfPackages("dev.marmot.sqlite..", "dev.marmot.directory")
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("java.sql..", "org.sqlite..")
@@ -110,6 +118,27 @@ class ArchitectureTest {
             "dev.marmot.node.control..")
         .allowEmptyShould(true)
         .check(MARMOT);
+  }
+
+  @Test
+  void directory_knowsNeitherRowsNorTheNode() {
+    forbid(
+        "dev.marmot.directory",
+        "dev.marmot.sqlite..",
+        "dev.marmot.node..",
+        "dev.marmot.raft.ratis..");
+  }
+
+  @Test
+  void electionProxyAndSupervisor_knowNeitherKindOfReplica() {
+    for (String part : List.of("primary", "proxy", "exec")) {
+      forbid(
+          "dev.marmot.node." + part,
+          "dev.marmot.directory",
+          "dev.marmot.node.(database|directory)",
+          "dev.marmot.node.replication.(origin|order|apply|retention)",
+          "dev.marmot.sqlite.*..");
+    }
   }
 
   /** The walls along a row's path; together with {@link #packages_haveNoCycles}. */

@@ -5,6 +5,8 @@ import dev.marmot.node.control.handler.KeyWatch;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.control.handler.NodeParts;
+import dev.marmot.node.database.DatabaseReplica;
+import dev.marmot.node.database.UnprotectedData;
 import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.TurnDealer;
@@ -20,6 +22,7 @@ import dev.marmot.node.peer.ConflictExchange;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.peer.SettingsWatch;
+import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
@@ -116,13 +119,14 @@ final class Assembly {
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
-    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, store, format);
+    DatabaseReplica replica = new DatabaseReplica(config, replicator, store);
+    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings =
         parts.add(new SettingsWatch(self, config::shared, store::settings, format));
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
-    Availability availability = new Availability(config, parts, replicator, proxy);
+    Availability availability = new Availability(config, parts, replica, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
@@ -139,16 +143,10 @@ final class Assembly {
     directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
     late.peers().complete(peers);
+    Primaries primaries = availability.start(raft, format, meters);
     NodeParts node =
         new NodeParts(
-            config,
-            identity,
-            store,
-            replicator,
-            raft,
-            peers,
-            availability.start(store, raft, format, meters),
-            availability);
+            config, identity, store, replicator, replica, raft, peers, primaries, availability);
     Opened opened =
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
@@ -200,8 +198,8 @@ final class Assembly {
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
-    node.primaries().awaitLeftOutRows(leftOut::compareRebuilds);
-    RegularVerify verify = verify(raft, replicator, opened.readings());
+    node.replica().awaitLeftOutRows(leftOut::compareRebuilds);
+    RegularVerify verify = verify(node, opened.readings());
     NodeHealth health =
         parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify, meters)));
     late.health().complete(health);
@@ -210,7 +208,7 @@ final class Assembly {
             new NodeControl(
                 node,
                 health,
-                new Barrier(raft, self, replicator),
+                new Barrier(raft, self, node.replica()),
                 verify,
                 opened.feed(),
                 reset(directory, node, recovery),
@@ -231,7 +229,7 @@ final class Assembly {
     parts.add(history).start(control::members);
     parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
     meters.beforePush(control::metrics);
-    proxy.start(node, meters, parts);
+    proxy.start(node.identity(), raft, node.primaries(), meters, parts);
     return control;
   }
 
@@ -241,7 +239,7 @@ final class Assembly {
   private void replicateOnceAgreed(NodeParts node, Opened opened, List<Runnable> later)
       throws IOException {
     RaftNode raft = node.raft();
-    opened.availability().tryRelease(node, opened.directory());
+    opened.availability().tryRelease(raft, node.peers(), opened.directory());
     FirstStart first = parts.add(opened.first());
     first.start(
         raft,
@@ -284,11 +282,17 @@ final class Assembly {
         self.value(), replicator::donate, store::heldBackRows, () -> replicator.state().position());
   }
 
-  private RegularVerify verify(RaftNode raft, Replicator replicator, VerifyReadings readings) {
+  private RegularVerify verify(NodeParts node, VerifyReadings readings) {
+    RaftNode raft = node.raft();
     Verifier verifier =
         parts.add(
             new Verifier(
-                raft, self, replicator, new Barrier(raft, self, replicator), readings, work));
+                raft,
+                self,
+                node.replicator(),
+                new Barrier(raft, self, node.replica()),
+                readings,
+                work));
     return parts.add(
         new RegularVerify(
             self.value(),
@@ -319,6 +323,9 @@ final class Assembly {
     SchemaView schema = node.store().schema();
     KeyWatch keys = parts.add(new KeyWatch(self, meters.registry()));
     keys.start(node.store());
+    UnprotectedData unprotected =
+        new UnprotectedData(
+            config.database(), node.store(), () -> node.replica().term().hasPrimary());
     return () ->
         Stream.of(
                 schemas.warnings(),
@@ -326,6 +333,7 @@ final class Assembly {
                 verify.warnings(),
                 opened.feed().warnings(),
                 opened.availability().warnings(),
+                unprotected.warnings(),
                 search.warnings(),
                 schema.warnings(),
                 keys.warnings(),

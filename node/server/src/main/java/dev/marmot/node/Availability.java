@@ -2,7 +2,6 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.handler.NodeParts;
 import dev.marmot.node.control.handler.Served;
 import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.exec.ApplicationMeters;
@@ -12,17 +11,17 @@ import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.primary.Primaries;
-import dev.marmot.node.primary.UnprotectedData;
 import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.primary.WriterRole;
-import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -37,19 +36,18 @@ import java.util.stream.Stream;
 final class Availability implements Served {
   private final NodeConfig config;
   private final Parts parts;
-  private final Replicator replicator;
+  private final WritableReplica replica;
   private final Primaries.Early early;
   private final ProxyAssembly proxy;
-  private volatile Optional<UnprotectedData> unprotected = Optional.empty();
   private volatile Optional<Supervisor> supervised = Optional.empty();
   private volatile Optional<ReleaseTrial> trial = Optional.empty();
 
-  Availability(NodeConfig config, Parts parts, Replicator replicator, ProxyAssembly proxy) {
+  Availability(NodeConfig config, Parts parts, WritableReplica replica, ProxyAssembly proxy) {
     this.proxy = proxy;
     this.config = config;
     this.parts = parts;
-    this.replicator = replicator;
-    this.early = new Primaries.Early(config, replicator);
+    this.replica = replica;
+    this.early = new Primaries.Early(config, replica);
   }
 
   /** What this node answers to other nodes. */
@@ -57,57 +55,52 @@ final class Availability implements Served {
     return early.handlers();
   }
 
-  /** Call before the replicator starts. */
-  Primaries start(SqliteReplicaStore store, RaftNode raft, ClusterFormat format, Meters meters) {
-    unprotected =
-        Optional.of(
-            new UnprotectedData(
-                config.database(), store, () -> replicator.state().writers().hasPrimary()));
+  /** Call before the replica starts. */
+  Primaries start(RaftNode raft, ClusterFormat format, Meters meters) {
     Primaries primaries =
         parts.add(
             new Primaries(
-                config,
-                replicator,
-                store,
-                raft,
-                early.voter(),
-                () -> format.allows(WireFeature.PRIMARY)));
+                config, replica, raft, early.voter(), () -> format.allows(WireFeature.PRIMARY)));
     early.later().complete(primaries);
     config.availability().exec().ifPresent(exec -> supervise(exec, primaries, meters));
     primaries.start();
     return primaries;
   }
 
-  /** Tries a release that is new on this node. Call before the replicator starts. */
-  void tryRelease(NodeParts node, NodeDirectory directory) throws IOException {
+  /** Tries a release that is new on this node. Call before the replica starts. */
+  void tryRelease(RaftNode raft, PeerWatch peers, NodeDirectory directory) throws IOException {
     Optional<String> release = config.availability().exec().flatMap(ExecConfig::release);
     if (release.isPresent()) {
       ReleaseTrial started =
           parts.add(
-              new ReleaseTrial(release.get(), directory.release(), new Trying(node, directory)));
+              new ReleaseTrial(
+                  release.get(),
+                  directory.release(),
+                  new Trying(config.self(), early.later().join(), raft, peers, directory)));
       started.start(supervised.orElseThrow());
       trial = Optional.of(started);
     }
   }
 
-  private record Trying(NodeParts node, NodeDirectory directory)
+  private record Trying(
+      NodeId self, Primaries primaries, RaftNode raft, PeerWatch peers, NodeDirectory directory)
       implements ReleaseTrial.Surroundings {
     @Override
     public WriterRole role() {
-      return node.primaries().view().role();
+      return primaries.view().role();
     }
 
     @Override
     public boolean isCandidate() {
-      return node.primaries().isEligible();
+      return primaries.isEligible();
     }
 
     @Override
     public List<NodeSummary> others() {
-      return node.raft().servers().stream()
+      return raft.servers().stream()
           .map(Member::id)
-          .filter(id -> !id.equals(node.config().self()))
-          .flatMap(id -> node.peers().peer(id).stream())
+          .filter(id -> !id.equals(self))
+          .flatMap(id -> peers.peer(id).stream())
           .filter(Peer::reachable)
           .flatMap(peer -> peer.summary().stream())
           .toList();
@@ -115,7 +108,7 @@ final class Availability implements Served {
 
     @Override
     public CompletionStage<?> takeOver() {
-      return node.primaries().move(node.config().self().value());
+      return primaries.move(self.value());
     }
 
     @Override
@@ -124,12 +117,15 @@ final class Availability implements Served {
     }
   }
 
-  /** What the status says about the application and its data. Thread-safe. */
-  List<String> warnings() {
-    return Stream.of(
-            obstacle().map(List::of),
-            supervised.map(Supervisor::warnings),
-            unprotected.map(UnprotectedData::warnings))
+  /** Whether the application runs, or is about to. Thread-safe. */
+  boolean applicationRuns() {
+    return early.later().join().view().serving()
+        || supervised.filter(it -> it.state() != Supervisor.State.STOPPED).isPresent();
+  }
+
+  @Override
+  public List<String> warnings() {
+    return Stream.of(obstacle().map(List::of), supervised.map(Supervisor::warnings))
         .flatMap(Optional::stream)
         .flatMap(List::stream)
         .toList();
@@ -149,7 +145,9 @@ final class Availability implements Served {
 
   /** Call before the proxy starts: it must finish its requests before the application stops. */
   private void supervise(ExecConfig exec, WriteAccess access, Meters meters) {
-    ApplicationCommand command = new ApplicationCommand(exec, config.self(), config.database());
+    String variable = config.replicatesDirectory() ? "MARMOT_DATA_DIR" : "MARMOT_DB_PATH";
+    ApplicationCommand command =
+        new ApplicationCommand(exec, config.self(), Map.of(variable, config.database().toString()));
     Supervisor supervisor =
         parts.add(
             new Supervisor(

@@ -12,6 +12,7 @@ import dev.marmot.node.peer.PeerCalls.Standing;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.RemovalCalls;
 import dev.marmot.node.peer.WitnessCalls;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.PeerHandler;
@@ -43,17 +44,14 @@ record LateParts(
 
   /** What this node answers about itself and its place in the cluster. */
   Map<String, PeerHandler> handlers(
-      NodeIdentity identity,
-      Replicator replicator,
-      SqliteReplicaStore store,
-      ClusterFormat format) {
+      NodeIdentity identity, Replicator replicator, Replica replica, ClusterFormat format) {
     Map<String, PeerHandler> handlers =
         new HashMap<>(
             PeerCalls.handlers(
-                identity, replicator, () -> standing(replicator), this::introduced, format));
-    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, store::state, format));
+                identity, replica, () -> standing(replicator), this::introduced, format));
+    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, replica, format));
     handlers.putAll(RemovalCalls.handlers(replicator.breaker()));
-    handlers.putAll(WitnessCalls.ofServer(raft, store::state));
+    handlers.putAll(WitnessCalls.ofServer(raft, replica));
     return handlers;
   }
 

@@ -2,7 +2,7 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.control.handler.NodeControl;
+import dev.marmot.node.control.handler.ServerControl;
 import dev.marmot.node.discovery.Discovery;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.primary.Primaries;
@@ -54,18 +54,24 @@ public final class Node implements RunningNode {
       NodeConfig found = Discovery.resolve(config, progress);
       new FromStore(found, progress).restore();
       createDatabase(found);
-      control =
-          found.witness()
-              ? new WitnessAssembly(found, parts, this::fail).assemble(progress)
-              : new Assembly(found, parts, this::fail).assemble(progress);
+      control = assemble(found, progress);
       primaries =
-          control instanceof NodeControl server
+          control instanceof ServerControl server
               ? Optional.of(server.primaries())
               : Optional.empty();
     } catch (IOException | RuntimeException e) {
       parts.close();
       throw e;
     }
+  }
+
+  private ControlPlane assemble(NodeConfig config, Consumer<String> progress) throws IOException {
+    if (config.witness()) {
+      return new WitnessAssembly(config, parts, this::fail).assemble(progress);
+    }
+    return config.replicatesDirectory()
+        ? new DirectoryAssembly(config, parts, this::fail).assemble(progress)
+        : new Assembly(config, parts, this::fail).assemble(progress);
   }
 
   /**
@@ -162,7 +168,7 @@ public final class Node implements RunningNode {
    */
   private void sendLastCommits() {
     try {
-      if (control instanceof NodeControl server && server.readiness().ready() && !flush(server)) {
+      if (control instanceof ServerControl server && server.readiness().ready() && !flush(server)) {
         log.atWarn()
             .log(
                 "stopping with commits that are not replicated; they are sent after the next start");
@@ -177,7 +183,8 @@ public final class Node implements RunningNode {
   }
 
   /** Gives up early if the quorum goes, as when all nodes stop together. */
-  private static boolean flush(NodeControl server) throws InterruptedException, ExecutionException {
+  private static boolean flush(ServerControl server)
+      throws InterruptedException, ExecutionException {
     CompletableFuture<Long> sent = server.flush().toCompletableFuture();
     long deadline = System.nanoTime() + LAST_COMMITS.toNanos();
     while (true) {

@@ -2,12 +2,14 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.ProxyConfig;
-import dev.marmot.node.control.handler.NodeParts;
 import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.proxy.HttpProxy;
+import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.ratis.peer.BulkLinks;
 import java.io.IOException;
 import java.util.Map;
@@ -38,14 +40,14 @@ final class ProxyAssembly {
    * Call after the supervisor has started, so that requests finish before the application is
    * stopped.
    */
-  void start(NodeParts node, Meters meters, Parts parts) throws IOException {
+  void start(NodeIdentity self, RaftNode raft, WriteAccess access, Meters meters, Parts parts)
+      throws IOException {
     Optional<ProxyConfig> proxy = config.availability().proxy();
     if (proxy.isPresent()) {
       PeerIdentity identity =
-          new PeerIdentity(node.identity().getCluster(), config.self(), config.security().trust());
-      BulkLinks links = parts.add(new BulkLinks(identity, node.raft()::members));
-      opened.complete(
-          parts.add(HttpProxy.open(proxy.get(), node.primaries(), links::to, meters.registry())));
+          new PeerIdentity(self.getCluster(), config.self(), config.security().trust());
+      BulkLinks links = parts.add(new BulkLinks(identity, raft::members));
+      opened.complete(parts.add(HttpProxy.open(proxy.get(), access, links::to, meters.registry())));
     }
   }
 }

@@ -26,7 +26,7 @@ final class RunSpec {
             .index("0")
             .paramLabel("FILE")
             .description(
-                "SQLite database file; required. It must exist unless the node joins or restores.")
+                "SQLite database file; required without --data-dir. It must exist unless the node joins or restores.")
             .build());
     NodeOptions.all().forEach(option -> spec.addOption(of(option)));
     return spec;

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.proto.v1.DirectoryStatus;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.ProxySummary;
@@ -35,6 +36,8 @@ final class StatusTable {
     if (status.getMembersList().stream()
         .anyMatch(member -> member.getNode() == status.getNode() && member.getWitness())) {
       facts.row("  database", "none; this node is a witness");
+    } else if (status.hasDirectory()) {
+      directory(facts, status);
     } else {
       database(facts, status);
     }
@@ -62,6 +65,22 @@ final class StatusTable {
       text.append("\nlast error: ").append(status.getLastError());
     }
     return text.toString().stripTrailing();
+  }
+
+  private static void directory(TextTable facts, StatusReply status) {
+    DirectoryStatus directory = status.getDirectory();
+    facts
+        .row("  directory", directory.getPath())
+        .row(
+            "  files",
+            "%,d with %,d bytes, including %,d databases; %,d bytes missing here"
+                .formatted(
+                    directory.getFiles(),
+                    directory.getBytes(),
+                    directory.getDatabases(),
+                    directory.getMissingBytes()))
+        .row("  writers", PrimaryCommand.words(status.getPrimary()))
+        .row("  position", index(status.getPositionIndex()));
   }
 
   private static void database(TextTable facts, StatusReply status) {

@@ -69,6 +69,9 @@ final class VerifyCommand extends PaneCommand {
   }
 
   private String text(VerifyReply reply) {
+    if (reply.getReport().getDirectory()) {
+      return directory(reply.getReport());
+    }
     StringBuilder text = new StringBuilder();
     if (reply.hasBeforeRepair()) {
       append(reply.getBeforeRepair(), text);
@@ -86,11 +89,40 @@ final class VerifyCommand extends PaneCommand {
     return text.toString().stripTrailing();
   }
 
-  private static void append(VerifyReport report, StringBuilder text) {
+  private static String directory(VerifyReport report) {
+    StringBuilder text = verdict(report, new StringBuilder());
+    text.append(", %,d files, %d ms%n".formatted(report.getFiles(), report.getTookMillis()));
+    appendSilentNodes(report, text);
+    if (report.getDifferencesCount() > 0) {
+      TextTable table = new TextTable().row("PATH", "NODES");
+      for (DifferingTable path : report.getDifferencesList()) {
+        table.row(RowText.printable(path.getTable()), list(path.getDifferingList()));
+      }
+      table.appendTo(text);
+      text.append("a standby sets such a file aside and repairs it; the primary's file replicates");
+    }
+    return text.toString().stripTrailing();
+  }
+
+  private static StringBuilder verdict(VerifyReport report, StringBuilder text) {
     long answered = report.getNodesList().stream().filter(VerifiedNode::getAnswered).count();
-    text.append(report.getDifferencesCount() > 0 ? "DIFFERENT" : equal(report))
+    return text.append(report.getDifferencesCount() > 0 ? "DIFFERENT" : equal(report))
         .append(" at position %d: ".formatted(report.getPosition()))
-        .append("%d of %d nodes answered".formatted(answered, report.getNodesCount()))
+        .append("%d of %d nodes answered".formatted(answered, report.getNodesCount()));
+  }
+
+  private static void appendSilentNodes(VerifyReport report, StringBuilder text) {
+    for (VerifiedNode node : report.getNodesList()) {
+      if (!node.getAnswered()) {
+        text.append("node %d at %s: ".formatted(node.getNode(), node.getAddress()))
+            .append(RowText.printable(node.getError()))
+            .append('\n');
+      }
+    }
+  }
+
+  private static void append(VerifyReport report, StringBuilder text) {
+    verdict(report, text)
         .append(", %d tables, %,d rows".formatted(report.getTables(), report.getRows()))
         .append(
             report.getSearchIndexes() == 0
@@ -101,13 +133,7 @@ final class VerifyCommand extends PaneCommand {
     for (String index : report.getNotComparedList()) {
       text.append("not compared: ").append(RowText.printable(index)).append('\n');
     }
-    for (VerifiedNode node : report.getNodesList()) {
-      if (!node.getAnswered()) {
-        text.append("node %d at %s: ".formatted(node.getNode(), node.getAddress()))
-            .append(RowText.printable(node.getError()))
-            .append('\n');
-      }
-    }
+    appendSilentNodes(report, text);
     if (report.getDifferencesCount() > 0) {
       TextTable table = new TextTable();
       table.row("TABLE", "NODES", "DIFFER FROM", "KEY RANGES OF 256");

@@ -38,7 +38,10 @@ public enum WireFeature {
   SETTINGS(4),
 
   /** {@code Row.rowid} and {@code Record.keys}: an older node would ignore them. */
-  KEY_STATE(4);
+  KEY_STATE(4),
+
+  /** Cuts of a directory. A cluster with {@code --data-dir} begins in this format. */
+  DIRECTORY(4);
 
   private final int format;
 

@@ -52,7 +52,7 @@ public final class Loop implements AutoCloseable {
   }
 
   /** Whether its thread hangs, as on a dead disk or in a deadlock. */
-  boolean wedged() {
+  public boolean wedged() {
     return wedge.holds();
   }
 
@@ -67,7 +67,7 @@ public final class Loop implements AutoCloseable {
   }
 
   /** Whether the part has stopped for good. */
-  boolean failed() {
+  public boolean failed() {
     return failed;
   }
 

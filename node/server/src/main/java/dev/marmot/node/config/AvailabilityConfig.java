@@ -10,12 +10,14 @@ import java.util.Optional;
  * @param membership what kind of member it is
  * @param exec the application that this node supervises
  * @param proxy the HTTP proxy in front of the application
+ * @param directory empty unless all files of the application replicate
  */
 public record AvailabilityConfig(
     ElectionConfig election,
     MembershipConfig membership,
     Optional<ExecConfig> exec,
-    Optional<ProxyConfig> proxy) {
+    Optional<ProxyConfig> proxy,
+    Optional<DirectoryConfig> directory) {
   static void describe(List<NodeOptions.Option> spec) {
     ElectionConfig.describe(spec);
     MembershipConfig.describe(spec);
@@ -29,6 +31,7 @@ public record AvailabilityConfig(
         ElectionConfig.read(values),
         MembershipConfig.read(values),
         ExecConfig.read(values, proxy),
-        proxy);
+        proxy,
+        DirectoryConfig.read(values));
   }
 }

@@ -101,7 +101,7 @@ public final class ConfigFile {
           "must be a value, not a section; put a value with brackets, braces or \": \" in quotes");
     } else if (!NodeOptions.names().contains(name)) {
       return Optional.of("is not an option of marmot run" + hint.apply(name));
-    } else if (value instanceof Collection && name.equals(ExecConfig.OPTION)) {
+    } else if (value instanceof Collection && ExecConfig.COMMANDS.contains(name)) {
       return Optional.of("must be one command line, not a list");
     } else if (text(value).contains("\uFFFD")) {
       return Optional.of("has bytes that are not UTF-8; save the file as UTF-8");

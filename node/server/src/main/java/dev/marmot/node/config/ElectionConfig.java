@@ -49,7 +49,8 @@ public record ElectionConfig(
 
   static ElectionConfig read(ConfigValues values) {
     return new ElectionConfig(
-        word(values, "writers", "all", "primary").equals("primary"),
+        word(values, "writers", "all", "primary").equals("primary")
+            || DirectoryConfig.isGiven(values),
         word(values, "standby-writes", "refuse", "replicate").equals("replicate"),
         Candidacy.valueOf(
             word(values, "candidate", "eligible", "preferred", "never").toUpperCase(Locale.ROOT)),

@@ -25,6 +25,11 @@ public record ExecConfig(
   /** The option that holds the command. */
   public static final String OPTION = "exec";
 
+  private static final String BEFORE = "exec-before";
+
+  /** The options that hold a command line. */
+  static final Set<String> COMMANDS = Set.of(OPTION, BEFORE);
+
   private static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
   private static final Duration LONGEST_GRACE = Duration.ofHours(1);
 
@@ -38,6 +43,11 @@ public record ExecConfig(
         OPTION,
         "COMMAND",
         "Run and supervise the application; with --writers primary, only on the primary.");
+    NodeOptions.value(
+        spec,
+        BEFORE,
+        "COMMAND",
+        "With --data-dir, run this before each start of the application, such as a migration.");
     NodeOptions.value(
         spec,
         "exec-grace",
@@ -68,7 +78,17 @@ public record ExecConfig(
     if (release.isPresent() && command.isEmpty()) {
       values.fault("exec-release", "needs --exec", release.get());
     }
-    return command.map(text -> new ExecConfig(text, grace, passed, health, release));
+    Optional<String> before = values.given(BEFORE).filter(text -> !text.isEmpty());
+    if (before.isPresent() && !DirectoryConfig.isGiven(values)) {
+      values.fault(BEFORE, "needs --data-dir; put the command in front of that of --exec", "");
+    }
+    return command
+        .map(text -> before.map(first -> bash(first) + " && exec " + bash(text)).orElse(text))
+        .map(text -> new ExecConfig(text, grace, passed, health, release));
+  }
+
+  private static String bash(String command) {
+    return "bash --norc -c '" + command.replace("'", "'\\''") + "'";
   }
 
   private static Duration grace(String text) {

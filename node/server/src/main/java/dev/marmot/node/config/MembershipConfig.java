@@ -22,6 +22,7 @@ public record MembershipConfig(
   private static final List<String> FOR_SERVERS =
       List.of(
           "db-path",
+          DirectoryConfig.OPTION,
           "adopt",
           "seed-from",
           "merge-into",

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * Everything that a node is told at its start. Immutable.
  *
  * @param cluster name of the cluster; nodes of different clusters never talk to each other
- * @param database the application's SQLite file; the empty path on a witness
+ * @param database the application's SQLite file or directory; the empty path on a witness
  * @param pane the control pane
  * @param otlp where metrics are sent; empty: nowhere
  * @param options as they were given at the start; no secret is one
@@ -96,6 +96,11 @@ public record NodeConfig(
   /** Whether this node votes without a database. */
   public boolean witness() {
     return availability.membership().witness();
+  }
+
+  /** Whether {@link #database} is a directory, all of which replicates. */
+  public boolean replicatesDirectory() {
+    return availability.directory().isPresent();
   }
 
   /** This node, with the address at which the others reach it. */

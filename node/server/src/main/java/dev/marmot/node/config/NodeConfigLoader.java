@@ -210,6 +210,9 @@ public final class NodeConfigLoader {
     if (values.given("witness").filter(Booleans::isTrue).isPresent()) {
       return Optional.of(Path.of(""));
     }
+    if (DirectoryConfig.isGiven(values)) {
+      return values.read(DirectoryConfig.OPTION, NodeConfigLoader::directoryPath);
+    }
     if (values.given("db-path").isEmpty()) {
       values.fault("db-path", "is required: the SQLite file to replicate", "");
     }
@@ -220,6 +223,14 @@ public final class NodeConfigLoader {
     Path path = path(text).toAbsolutePath().normalize();
     if (path.getFileName() == null || Files.isDirectory(path)) {
       throw new IllegalArgumentException("must be a file, not a directory");
+    }
+    return path;
+  }
+
+  private static Path directoryPath(String text) {
+    Path path = path(text).toAbsolutePath().normalize();
+    if (path.getFileName() == null || (Files.exists(path) && !Files.isDirectory(path))) {
+      throw new IllegalArgumentException("must be the directory of the application's data");
     }
     return path;
   }

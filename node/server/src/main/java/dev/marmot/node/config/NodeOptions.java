@@ -66,7 +66,7 @@ public final class NodeOptions {
 
   /** The value of an option as logs and reports show it: a command line may hold secrets. */
   public static String shown(String name, String value) {
-    return name.equals(ExecConfig.OPTION) ? "set" : UrlSecrets.mask(value);
+    return ExecConfig.COMMANDS.contains(name) ? "set" : UrlSecrets.mask(value);
   }
 
   /** Applies {@link #shown(String, String)} to each. */
@@ -80,6 +80,7 @@ public final class NodeOptions {
   public static List<Option> all() {
     List<Option> spec = new ArrayList<>();
     value(spec, "db-path", "FILE", "Alternative to FILE.");
+    DirectoryConfig.describe(spec);
     value(
         spec,
         CONFIG,
@@ -340,7 +341,7 @@ public final class NodeOptions {
         spec,
         "exclude",
         "PATTERN,...",
-        "Tables not to replicate, such as sessions,cache_* (case-insensitive GLOB)."
+        "Tables not to replicate, such as sessions,cache_* (case-insensitive GLOB); with --data-dir, paths."
             + " Repeatable. Must match on all nodes.");
     conflictLog(spec);
     value(spec, "otlp-url", "URL", "Also push metrics to this OpenTelemetry collector.");

@@ -1,6 +1,7 @@
 package dev.marmot.node.embed;
 
 import dev.marmot.node.config.ConfigFault;
+import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.InvalidConfigException;
 import dev.marmot.node.config.NodeConfig;
@@ -49,6 +50,12 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
     if (!Booleans.isTrue(second) && !Booleans.isFalse(second)) {
       throw new InvalidConfigException(
           List.of(new ConfigFault(SECOND_SQLITE, "must be true or false", second)));
+    }
+    if (values.containsKey(DirectoryConfig.OPTION)) {
+      throw new InvalidConfigException(
+          List.of(
+              new ConfigFault(
+                  DirectoryConfig.OPTION, "cannot be embedded; use `marmot run --data-dir`", "")));
     }
     Map<String, String> effective = new TreeMap<>(values);
     effective.remove(ExecConfig.OPTION); // the application would start itself

@@ -34,17 +34,18 @@ public final class ApplicationCommand {
 
   private final ExecConfig config;
   private final NodeId self;
-  private final Path database;
+  private final Map<String, String> variables;
 
   /**
    * Checks that this system can supervise an application.
    *
+   * @param variables tell the application where its data is
    * @throws IllegalStateException if it cannot
    */
-  public ApplicationCommand(ExecConfig config, NodeId self, Path database) {
+  public ApplicationCommand(ExecConfig config, NodeId self, Map<String, String> variables) {
     this.config = config;
     this.self = self;
-    this.database = database;
+    this.variables = Map.copyOf(variables);
     List<String> missing = new ArrayList<>(TOOLS.stream().filter(tool -> !isOnPath(tool)).toList());
     if (!ProcessTable.isAvailable()) {
       missing.add("/proc/uptime");
@@ -96,7 +97,7 @@ public final class ApplicationCommand {
             name ->
                 (name.equals("AUTH_KEY") || name.startsWith("MARMOT_"))
                     && !config.passed().contains(name));
-    environment.put("MARMOT_DB_PATH", database.toString());
+    environment.putAll(variables);
     environment.put("MARMOT_NODE_ID", Integer.toString(self.value()));
     environment.put("MARMOT_TERM", Long.toString(term));
   }

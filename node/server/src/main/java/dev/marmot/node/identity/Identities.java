@@ -1,7 +1,9 @@
 package dev.marmot.node.identity;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
@@ -43,7 +45,7 @@ public final class Identities {
             .map(Identities::address)
             .toList();
     return NodeIdentity.newBuilder()
-        .setFormat(FORMAT)
+        .setFormat(config.replicatesDirectory() ? WireFeature.DIRECTORY.format() : FORMAT)
         .setCluster(clusterId(config.cluster(), members))
         .setClusterName(config.cluster())
         .setNodeId(config.self().value())
@@ -52,6 +54,7 @@ public final class Identities {
         .addAllExcluded(config.replication().excluded().globs())
         .setSchema(config.replication().schema().replicates())
         .setWitness(config.witness())
+        .setDirectory(config.replicatesDirectory())
         .setWholeTransactions(true)
         .build();
   }
@@ -203,6 +206,11 @@ public final class Identities {
     if (mine.getWitness() || theirs.getWitness()) {
       return differ(one, other, theirs, mine); // the rest is about databases
     }
+    if (mine.getDirectory() != theirs.getDirectory()) {
+      return Optional.of(
+          "%s with --%s, %s with --%s"
+              .formatted(one, mode(theirs.getDirectory()), other, mode(mine.getDirectory())));
+    }
     return differ(one, other, theirs, mine)
         .or(() -> differ(one, other, theirs.getExcludedList(), mine.getExcludedList()))
         .or(() -> differ(one, other, theirs.getSchema(), mine.getSchema()))
@@ -234,6 +242,11 @@ public final class Identities {
     return a == b
         ? Optional.empty()
         : difference("replicate-schema", one, onOrOff(a), other, onOrOff(b));
+  }
+
+  /** The option that names what a node replicates. */
+  public static String mode(boolean directory) {
+    return directory ? DirectoryConfig.OPTION : "db-path";
   }
 
   private static String onOrOff(boolean value) {

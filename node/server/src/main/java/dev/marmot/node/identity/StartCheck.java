@@ -1,5 +1,6 @@
 package dev.marmot.node.identity;
 
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.proto.v1.NodeIdentity;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -115,7 +116,14 @@ public final class StartCheck {
   }
 
   /** Why a directory cannot be used by this kind of node; empty when it can. */
-  public static Optional<String> kindRefusal(NodeIdentity stored, boolean witness, Path directory) {
+  public static Optional<String> kindRefusal(NodeIdentity stored, NodeConfig config) {
+    boolean witness = config.witness();
+    Path directory = config.raft().directory();
+    if (!witness && !stored.getWitness() && stored.getDirectory() != config.replicatesDirectory()) {
+      return Optional.of(
+          "cannot start node %d: directory %s belongs to a node with --%s; use that option, or begin a new cluster with another --raft-path"
+              .formatted(stored.getNodeId(), directory, Identities.mode(stored.getDirectory())));
+    }
     return stored.getWitness() == witness
         ? Optional.empty()
         : Optional.of(
@@ -128,11 +136,11 @@ public final class StartCheck {
   }
 
   /**
-   * Why a witness must not start; empty when it may.
+   * Why a witness, or a node with a directory, must not start; empty when it may.
    *
    * @param bound whether it may have voted
    */
-  public static Optional<String> witnessRefusal(
+  public static Optional<String> memberRefusal(
       NodeIdentity wanted, Path directory, NodeIdentity stored, boolean bound) {
     return Identities.leftOut(stored, wanted)
         .or(

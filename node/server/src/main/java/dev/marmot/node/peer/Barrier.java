@@ -1,6 +1,6 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -23,12 +23,12 @@ import java.util.concurrent.TimeUnit;
 public final class Barrier {
   private final RaftNode raft;
   private final NodeId self;
-  private final Replicator replicator;
+  private final Replica replica;
 
-  public Barrier(RaftNode raft, NodeId self, Replicator replicator) {
+  public Barrier(RaftNode raft, NodeId self, Replica replica) {
     this.raft = raft;
     this.self = self;
-    this.replicator = replicator;
+    this.replica = replica;
   }
 
   /**
@@ -50,7 +50,7 @@ public final class Barrier {
     return all(flushed)
         .thenCompose(
             everything ->
-                replicator
+                replica
                     .reached(everything)
                     .orTimeout(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS)
                     .thenCombine(onOthers(mine.join(), deadline), (reached, unused) -> everything));

@@ -2,6 +2,7 @@ package dev.marmot.node.peer;
 
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.DescribeRequest;
 import dev.marmot.proto.v1.JoinReply;
@@ -14,8 +15,6 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -23,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
-import java.util.function.Supplier;
 
 /** What this node answers to those who want to become members. Stateless. */
 public final class MembershipCalls {
@@ -46,13 +44,12 @@ public final class MembershipCalls {
    *
    * @param raft completed before the first call comes
    * @param watch likewise
-   * @param state how this node's file stands
    */
   public static Map<String, PeerHandler> handlers(
       NodeIdentity identity,
       CompletableFuture<RaftNode> raft,
       CompletableFuture<PeerWatch> watch,
-      Supplier<ReplicaState> state,
+      Replica replica,
       ClusterFormat format) {
     FormerSelf former = new FormerSelf(identity, raft, watch);
     return Map.ofEntries(
@@ -65,7 +62,7 @@ public final class MembershipCalls {
                             identity,
                             node,
                             former,
-                            asked -> known(asked, node, watch, state.get()),
+                            asked -> known(asked, node, watch, replica),
                             request,
                             format))),
         JOIN.by(
@@ -76,7 +73,7 @@ public final class MembershipCalls {
                             node,
                             request,
                             former,
-                            asked -> state.get().minEpochOf(asked) == ReplicaState.REMOVED,
+                            asked -> replica.removed().contains(asked),
                             format))));
   }
 
@@ -101,18 +98,8 @@ public final class MembershipCalls {
 
   /** What this node knows of another one, or of a former life of it. */
   private static KnownLife known(
-      int node, RaftNode raft, CompletableFuture<PeerWatch> watch, ReplicaState state) {
-    LastApplied last = state.lastOf(node);
-    KnownLife.Builder known =
-        KnownLife.newBuilder()
-            .setName(raft.name(new NodeId(node)).orElse(""))
-            .setEpoch(state.minEpochOf(node))
-            .setLastEpoch(last.epoch())
-            .setLastNumber(last.number())
-            .setMaxSeq(last.maxSeq())
-            .setNewestSeq(last.newest().seq())
-            .setMark(last.newest().mark())
-            .setFile(last.file());
+      int node, RaftNode raft, CompletableFuture<PeerWatch> watch, Replica replica) {
+    KnownLife.Builder known = replica.known(node).setName(raft.name(new NodeId(node)).orElse(""));
     Optional.ofNullable(watch.getNow(null))
         .flatMap(peers -> peers.said(new NodeId(node)))
         .ifPresent(said -> known.setStartFile(said.getFile()).setStart(said.getStart()));

@@ -2,7 +2,7 @@ package dev.marmot.node.peer;
 
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
-import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.AwaitPositionReply;
 import dev.marmot.proto.v1.AwaitPositionRequest;
 import dev.marmot.proto.v1.FlushReply;
@@ -54,7 +54,7 @@ public final class PeerCalls {
    */
   public static Map<String, PeerHandler> handlers(
       NodeIdentity identity,
-      Replicator replicator,
+      Replica replica,
       Supplier<Standing> standing,
       Consumer<NodeIdentity> introduced,
       ClusterFormat format) {
@@ -62,12 +62,10 @@ public final class PeerCalls {
         helloHandler(identity, standing, introduced, format),
         FLUSH.by(
             request ->
-                replicator
-                    .flush()
-                    .thenApply(at -> FlushReply.newBuilder().setPosition(at).build())),
+                replica.flush().thenApply(at -> FlushReply.newBuilder().setPosition(at).build())),
         AWAIT.by(
             request ->
-                replicator
+                replica
                     .reached(request.getPosition())
                     .thenApply(at -> AwaitPositionReply.newBuilder().setPosition(at).build())));
   }

@@ -1,6 +1,7 @@
 package dev.marmot.node.peer;
 
 import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.proto.v1.LogFloor;
 import dev.marmot.proto.v1.LogNeedsReply;
@@ -11,11 +12,9 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.ReplicaState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /** The calls between a witness and the other members. Stateless. */
 public final class WitnessCalls {
@@ -30,12 +29,12 @@ public final class WitnessCalls {
 
   /** What a server answers. Its floors follow durable state only, so a witness may rely on them. */
   public static Map<String, PeerHandler> ofServer(
-      CompletableFuture<RaftNode> raft, Supplier<ReplicaState> state) {
-    return Map.ofEntries(NEEDS.by(request -> raft.thenApply(node -> needs(node, state.get()))));
+      CompletableFuture<RaftNode> raft, Replica replica) {
+    return Map.ofEntries(NEEDS.by(request -> raft.thenApply(node -> needs(node, replica))));
   }
 
-  private static LogNeedsReply needs(RaftNode raft, ReplicaState state) {
-    LogNeedsReply.Builder reply = LogNeedsReply.newBuilder().setPosition(state.position());
+  private static LogNeedsReply needs(RaftNode raft, Replica replica) {
+    LogNeedsReply.Builder reply = LogNeedsReply.newBuilder().setPosition(replica.storedPosition());
     for (LogStatus log : raft.status()) {
       reply.putFloors(
           log.log().number(),
@@ -44,15 +43,7 @@ public final class WitnessCalls {
               .setPosition(log.floor().position())
               .build());
     }
-    state
-        .minEpoch()
-        .forEach(
-            (node, epoch) -> {
-              if (epoch == ReplicaState.REMOVED) {
-                reply.addRemoved(node);
-              }
-            });
-    return reply.build();
+    return reply.addAllRemoved(replica.removed()).build();
   }
 
   /**

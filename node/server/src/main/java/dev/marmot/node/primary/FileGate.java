@@ -1,9 +1,8 @@
 package dev.marmot.node.primary;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.lease.Lease;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -17,8 +16,7 @@ final class FileGate {
   /** The application may drop the trigger together with Marmot's tables. */
   private static final long CHECK_MILLIS = 5_000;
 
-  private final Replicator replicator;
-  private final SqliteReplicaStore store;
+  private final WritableReplica replica;
   private final Runnable wake;
   private final Deque<Supplier<? extends CompletionStage<?>>> steps = new ConcurrentLinkedDeque<>();
 
@@ -32,9 +30,8 @@ final class FileGate {
   @GuardedBy("this")
   private long checkAt;
 
-  FileGate(Replicator replicator, SqliteReplicaStore store, Runnable wake) {
-    this.replicator = replicator;
-    this.store = store;
+  FileGate(WritableReplica replica, Runnable wake) {
+    this.replica = replica;
     this.wake = wake;
   }
 
@@ -51,7 +48,7 @@ final class FileGate {
     if (again || !message.equals(refusal)) {
       refusal = message;
       checkAt = now + CHECK_MILLIS;
-      written = replicator.between(() -> store.refuseWrites(message)).toCompletableFuture();
+      written = replica.refuseWrites(message).toCompletableFuture();
       var unused = written.thenRun(wake);
     }
   }

@@ -3,6 +3,7 @@ package dev.marmot.node.primary;
 import com.google.protobuf.Empty;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.lease.Election;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.proto.v1.Candidate;
@@ -10,7 +11,6 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.WriterTerm;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -47,14 +47,12 @@ final class Handover {
 
   private final RoleKeeper role;
   private final RaftNode raft;
-  private final Confirmations confirmations;
-  private final SqliteReplicaStore store;
+  private final WritableReplica replica;
 
-  Handover(RoleKeeper role, RaftNode raft, Confirmations confirmations, SqliteReplicaStore store) {
+  Handover(RoleKeeper role, RaftNode raft) {
     this.role = role;
     this.raft = raft;
-    this.confirmations = confirmations;
-    this.store = store;
+    this.replica = role.replica;
   }
 
   /** Asks all members, this one included; one that does not answer has that as its obstacle. */
@@ -131,27 +129,24 @@ final class Handover {
 
   private void closeAndSend(Duration limit) {
     role.release(LONGEST, true);
-    confirmations.asClient(
+    replica.asClient(
         () ->
             get(role.gate.written(), limit, "the application has not ended its write transaction"));
-    store.sync(); // after a power loss the file must still refuse
-    store.schema().compareBeforeConfirming(); // a standby cannot send what a rebuild has left out
+    replica.prepareHandover();
     send(limit);
     checkNothingHeldBack();
   }
 
   private void checkNothingHeldBack() {
-    if (store.heldBackRows() > 0) {
-      throw new ControlException(
-          Kind.FAILED,
-          "cannot change the primary: node %d has oversized rows that no other node has; see `marmot held`"
-              .formatted(role.self));
+    Optional<String> obstacle = replica.handoverObstacle();
+    if (obstacle.isPresent()) {
+      throw new ControlException(Kind.FAILED, "cannot change the primary: " + obstacle.get());
     }
   }
 
   private void send(Duration limit) {
     get(
-        confirmations.begin().confirm(),
+        replica.sendLastWrites(),
         limit,
         "the last commits of node %d are not on a majority".formatted(role.self));
   }
@@ -174,7 +169,7 @@ final class Handover {
       offer(term, successor.get());
       role.resume();
       get(role.gate.written(), SURVEY, "the file does not name the new primary");
-    } else if (!role.gate.steps().isEmpty() && role.fitness.hasCaughtUp() && hasQuorum()) {
+    } else if (!role.gate.steps().isEmpty() && replica.hasCaughtUp() && hasQuorum()) {
       send(SEND_AT_EXIT);
     }
   }
@@ -193,14 +188,14 @@ final class Handover {
 
   /** Resolves this node's conflicts with the writes up to a position. Its application goes on. */
   void merge(long position) {
-    confirmations.asClient(
+    replica.asClient(
         () -> {
           get(
-              confirmations.merged(position),
+              replica.merged(position),
               SEND.multipliedBy(2),
               "node %d has not applied the other nodes' last commits".formatted(role.self));
           // The term would roll back the repairs that this node cannot make itself.
-          if (!holdsWithin(() -> !store.kept().awaitsRepair(), TAKE_OVER)) {
+          if (!holdsWithin(() -> !replica.awaitsRepair(), TAKE_OVER)) {
             log.atWarn().log("becoming the primary with rejected rows; see marmot held");
           }
         });
@@ -208,7 +203,7 @@ final class Handover {
 
   /** For what this node has to apply; what looks like a rebuild can delay that by ten seconds. */
   void awaitApplied(BooleanSupplier done, String otherwise) {
-    confirmations.asClient(() -> await(done, SEND, otherwise));
+    replica.asClient(() -> await(done, SEND, otherwise));
   }
 
   static void await(BooleanSupplier done, String otherwise) {

@@ -6,7 +6,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Faults;
 import dev.marmot.node.primary.WriteAccess.View;
-import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.lease.Election;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.replication.lease.LeaseVoter;
@@ -18,8 +18,6 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.db.WaitingClients;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
@@ -42,8 +40,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   private static final long TURN_MILLIS = 200;
 
   private final ElectionConfig config;
-  private final Replicator replicator;
-  private final Confirmations confirmations;
+  private final WritableReplica replica;
   private final LeaseVoter voter;
   private final BooleanSupplier allowed;
   private final RoleKeeper role;
@@ -59,10 +56,9 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   /** What a node answers before it has its {@link Primaries}. Immutable. */
   public record Early(LeaseVoter voter, CompletableFuture<Primaries> later) {
-    public Early(NodeConfig node, Replicator replicator) {
+    public Early(NodeConfig node, WritableReplica replica) {
       this(
-          new LeaseVoter(
-              node.availability().election().lease(), () -> replicator.state().writers()),
+          new LeaseVoter(node.availability().election().lease(), replica::term),
           new CompletableFuture<>());
     }
 
@@ -80,23 +76,21 @@ public final class Primaries implements WriteAccess, AutoCloseable {
    */
   public Primaries(
       NodeConfig node,
-      Replicator replicator,
-      SqliteReplicaStore store,
+      WritableReplica replica,
       RaftNode raft,
       LeaseVoter voter,
       BooleanSupplier allowed) {
     this.config = node.availability().election();
-    this.replicator = replicator;
-    this.confirmations = new Confirmations(replicator, store, WaitingClients.of(node.database()));
+    this.replica = replica;
     this.voter = voter;
     this.allowed = allowed;
-    this.role = new RoleKeeper(node, replicator, store, raft, voter);
-    this.handover = new Handover(role, raft, confirmations, store);
+    this.role = new RoleKeeper(node, replica, raft, voter);
+    this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
     this.jobs = JobThread.open(node.self() + "-handover");
   }
 
-  /** Call before the replicator starts. */
+  /** Call before the replica starts. */
   public void start() {
     role.start(this::startOwnJob);
   }
@@ -163,7 +157,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
               PrimaryOrderReply.Builder reply =
                   PrimaryOrderReply.newBuilder()
                       .setTerm(voter.known().term())
-                      .setPosition(replicator.newestPosition());
+                      .setPosition(replica.newestPosition());
               if (failure != null) {
                 ControlException fault = Faults.of(failure);
                 reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());
@@ -184,7 +178,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
       case CHOICE -> writers.to(order.getChoice());
       case STOP_WRITES -> {
         Handover.await(
-            () -> role.fitness.hasCaughtUp() && role.term().number() >= order.getStopWrites(),
+            () -> replica.hasCaughtUp() && role.term().number() >= order.getStopWrites(),
             "node %d has not caught up".formatted(role.self));
         if (role.term().number() == order.getStopWrites()) {
           handover.stopWrites();
@@ -324,21 +318,12 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   @Override
   public Receipt begin() {
-    return confirmations.begin();
-  }
-
-  /**
-   * Sets what a confirmation or a handover waits for after a migration.
-   *
-   * @param comparison completes when the rows that it has left out are logged; empty if they are
-   */
-  public void awaitLeftOutRows(Supplier<Optional<CompletableFuture<?>>> comparison) {
-    confirmations.await(comparison);
+    return replica.begin()::get;
   }
 
   @Override
   public CompletableFuture<Long> reached(long position) {
-    return replicator.reached(position);
+    return replica.reached(position);
   }
 
   @Override

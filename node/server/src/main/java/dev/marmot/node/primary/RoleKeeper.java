@@ -4,8 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.node.config.ElectionConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.primary.WriteAccess.View;
+import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.lease.Election;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.replication.lease.LeaseVoter;
@@ -13,7 +13,6 @@ import dev.marmot.proto.v1.Candidate;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.WriterTerm;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -42,10 +41,9 @@ final class RoleKeeper implements AutoCloseable {
   final Election election;
   final FileGate gate;
   final Fitness fitness;
+  final WritableReplica replica;
 
   private final ElectionConfig config;
-  private final Replicator replicator;
-  private final SqliteReplicaStore store;
   private final RaftNode raft;
   private final LeaseVoter voter;
   private final Loop loop;
@@ -69,16 +67,10 @@ final class RoleKeeper implements AutoCloseable {
     }
   }
 
-  RoleKeeper(
-      NodeConfig node,
-      Replicator replicator,
-      SqliteReplicaStore store,
-      RaftNode raft,
-      LeaseVoter voter) {
+  RoleKeeper(NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter) {
     this.self = node.self().value();
     this.config = node.availability().election();
-    this.replicator = replicator;
-    this.store = store;
+    this.replica = replica;
     this.raft = raft;
     this.voter = voter;
     this.loop = new Loop(node.self() + "-primary", this::step);
@@ -86,32 +78,32 @@ final class RoleKeeper implements AutoCloseable {
     this.election =
         new Election(
             self, new RaftElectorate(raft, config.lease()), voter, lease, new Random(), loop::wake);
-    this.gate = new FileGate(replicator, store, loop::wake);
-    this.fitness = new Fitness(self, config.candidacy(), replicator, store, raft);
+    this.gate = new FileGate(replica, loop::wake);
+    this.fitness = new Fitness(self, config.candidacy(), replica, raft);
   }
 
   /**
    * @param watcher sees each step, and must not block
    */
   void start(Consumer<Election.Situation> watcher) {
-    if (term().primary() != self && store.refusal().equals(refuse(HANDING_OVER))) {
+    if (term().primary() != self && replica.refusal().equals(refuse(HANDING_OVER))) {
       release = new Release(term().number(), Lease.now() + Handover.LONGEST.toMillis(), true);
     }
     onStep = watcher;
-    replicator.onTerm(loop::wake);
+    replica.onTerm(loop::wake);
     voter.onNews(loop::wake);
     loop.start();
   }
 
   WriterTerm term() {
-    return replicator.state().writers();
+    return replica.term();
   }
 
   private long step() {
     WriterTerm term = term();
     raft.probeDisk(term.hasPrimary());
     Set<Integer> voters = fitness.voters();
-    boolean sound = fitness.fault().or(fitness::stall).isEmpty();
+    boolean sound = fitness.fault().or(replica::stall).isEmpty();
     Candidate.Builder own = fitness.candidate(voters);
     if (leaving) {
       own.setObstacle(STOPPING);
@@ -140,7 +132,7 @@ final class RoleKeeper implements AutoCloseable {
     } else {
       role = known.term() == 0 && config.onePrimary() ? WriterRole.STANDBY : WriterRole.WRITER;
     }
-    boolean leased = lease.usable() > 0 && fitness.hasCaughtUp() && fitness.fault().isEmpty();
+    boolean leased = lease.usable() > 0 && replica.hasCaughtUp() && fitness.fault().isEmpty();
     if (leased || role != WriterRole.PRIMARY) {
       leasedAt = Lease.now();
     }
@@ -148,7 +140,7 @@ final class RoleKeeper implements AutoCloseable {
     if (refusal.isPresent() || role != WriterRole.PRIMARY || leased) {
       gate.set(refusal); // a primary without its lease opens nothing
     }
-    boolean usable = fitness.isUsable();
+    boolean usable = replica.isUsable();
     boolean writes = role == WriterRole.WRITER || (role == WriterRole.PRIMARY && leased);
     publish(
         new View(
@@ -156,17 +148,17 @@ final class RoleKeeper implements AutoCloseable {
             Optional.of(known.primary()).filter(node -> node != 0).map(NodeId::new),
             known.term(),
             writes && usable && gate.isOpen() && !leaving && !release.holds(term),
-            usable && !fitness.needsSnapshot()));
+            usable && !replica.needsSnapshot()));
   }
 
   private synchronized Optional<String> refusal(WriterTerm term, LeaseVoter.Known known) {
     boolean deposed = term.primary() == self && known.primary() != self;
     if (known.primary() != 0
         && known.primary() != self
-        && (deposed || !term.standbyWrites() || fitness.isRollingBack())) {
+        && (deposed || !term.standbyWrites() || replica.isRollingBack())) {
       return refuse(
           "is a standby; write on the primary, node " + known.primary() + host(known.primary()));
-    } else if (fitness.isRollingBack() || !term.mayWrite(self)) {
+    } else if (replica.isRollingBack() || !term.mayWrite(self)) {
       return refuse("is catching up; try again");
     } else if (release.holds(term) && release.closes()) {
       return refuse(HANDING_OVER);
@@ -223,7 +215,7 @@ final class RoleKeeper implements AutoCloseable {
   Candidate candidate() {
     Candidate last = candidate;
     boolean switching = election.isBidding() || term().number() != last.getTerm();
-    return fitness.hasCaughtUp() ? last.toBuilder().setSwitching(switching).build() : last;
+    return replica.hasCaughtUp() ? last.toBuilder().setSwitching(switching).build() : last;
   }
 
   void watch(Runnable changed) {

@@ -95,7 +95,7 @@ final class WriterSwitch {
   void resumeIfAbandoned() {
     long term = role.term().number();
     if (role.isStoppedForSwitch()
-        && role.fitness.hasCaughtUp()
+        && role.replica.hasCaughtUp()
         && handover.survey().join().values().stream()
             .allMatch(it -> it.hasSwitching() && !it.getSwitching() && it.getTerm() <= term)) {
       log.atInfo().log("accepting writes again: the switch to a primary was abandoned");

@@ -58,8 +58,7 @@ public final class Enrollment {
   public Enrolled find() throws IOException {
     Optional<NodeIdentity> stored = directory.identity();
     Optional<String> otherKind =
-        stored.flatMap(
-            identity -> StartCheck.kindRefusal(identity, config.witness(), directory.path()));
+        stored.flatMap(identity -> StartCheck.kindRefusal(identity, config));
     if (otherKind.isPresent()) {
       throw new IOException(otherKind.get());
     }
@@ -95,6 +94,7 @@ public final class Enrollment {
         .setSchema(config.replication().schema().replicates())
         .clearEncoding()
         .setWitness(config.witness())
+        .setDirectory(config.replicatesDirectory())
         .build();
   }
 

@@ -4,6 +4,7 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.identity.Identities;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.NodeIdentity;
 import java.util.List;
@@ -36,6 +37,12 @@ final class Joining {
     }
     if (config.witness()) {
       return Optional.empty(); // the rest is about databases
+    }
+    if (config.replicatesDirectory() != cluster.getDirectory()) {
+      return Optional.of(
+          cannot
+              + "its members were started with --%s; give this node that option too"
+                  .formatted(Identities.mode(cluster.getDirectory())));
     }
     List<String> excluded = config.replication().excluded().globs();
     if (!excluded.equals(cluster.getExcludedList())) {

@@ -3,6 +3,7 @@ package dev.marmot.node.witness;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.replication.order.Floors;
+import dev.marmot.node.start.MemberFile;
 import dev.marmot.proto.v1.LogNeedsReply;
 import dev.marmot.proto.v1.LogNeedsRequest;
 import dev.marmot.raft.JobThread;
@@ -42,7 +43,7 @@ public final class WitnessRetention implements AutoCloseable {
   private static final long LEAST_FREE_BYTES = 64L << 20;
 
   private final RaftNode raft;
-  private final WitnessFile file;
+  private final MemberFile file;
   private final Path directory;
   private final long maxBytes;
   private final ScheduledExecutorService thread;
@@ -55,7 +56,7 @@ public final class WitnessRetention implements AutoCloseable {
   /** The highest position of a floor that was released. Confined. */
   private long released = -1;
 
-  public WitnessRetention(NodeConfig config, RaftNode raft, WitnessFile file) {
+  public WitnessRetention(NodeConfig config, RaftNode raft, MemberFile file) {
     this.raft = raft;
     this.file = file;
     this.directory = config.raft().directory();

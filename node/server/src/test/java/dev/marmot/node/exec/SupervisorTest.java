@@ -335,7 +335,7 @@ class SupervisorTest {
             health,
             Optional.empty()),
         new NodeId(2),
-        folder.resolve("app.db"));
+        Map.of("MARMOT_DB_PATH", folder.resolve("app.db").toString()));
   }
 
   /** Waits for a start, and returns the processes that it recorded. */

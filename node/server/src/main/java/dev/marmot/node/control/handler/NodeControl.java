@@ -1,7 +1,6 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.CallHandlers;
-import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.event.ChangeEvent;
@@ -9,8 +8,7 @@ import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.primary.Primaries;
-import dev.marmot.node.primary.WriteAccess.View;
-import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.runtime.LongWork;
@@ -18,12 +16,8 @@ import dev.marmot.node.start.Starting;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.DrainReply;
-import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
-import dev.marmot.proto.v1.RemoveReply;
-import dev.marmot.proto.v1.RemoveRequest;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;
 import io.grpc.MethodDescriptor;
@@ -34,11 +28,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Who in a running node answers which call of its operators. Thread-safe. */
-public final class NodeControl implements ControlPlane {
+public final class NodeControl implements ServerControl {
   private final NodeParts node;
   private final NodeHealth health;
   private final HeldRowsHandler held;
@@ -73,7 +66,9 @@ public final class NodeControl implements ControlPlane {
     this.shards = new ShardsHandler(node.config().self(), node.raft(), node.peers(), node::applied);
 
     PositionHandler positions =
-        new PositionHandler(node.config().self().value(), node.replicator());
+        PositionHandler.ofDatabase(node.config().self().value(), node.replica(), node.replicator());
+    PrimaryCalls primary = new PrimaryHandler(node).calls();
+    RemoveHandler removal = removal(node, this::obstacle);
     this.handlers =
         addRowCalls(new PrimaryHandler(node).addTo(feed.handlers(), health))
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
@@ -92,9 +87,9 @@ public final class NodeControl implements ControlPlane {
             .atOnce(ControlGrpc.getShardsMethod(), shards::show)
             .on(ControlGrpc.getSetShardsMethod(), shards::set)
             .on(ControlGrpc.getMoveMethod(), shards::move)
-            .on(ControlGrpc.getDrainMethod(), request -> drain(node, request))
+            .on(ControlGrpc.getDrainMethod(), request -> primary.drain(shards, request))
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
-            .on(ControlGrpc.getRemoveMethod(), removal(node, this::obstacle))
+            .on(ControlGrpc.getRemoveMethod(), request -> primary.remove(removal, request))
             .on(
                 ControlGrpc.getSetVotingMethod(),
                 new VotingHandler(node.config().self(), node.raft(), node.peers())::set)
@@ -134,6 +129,7 @@ public final class NodeControl implements ControlPlane {
     feed.changes(opening.await(request), batches);
   }
 
+  @Override
   public Primaries primaries() {
     return node.primaries();
   }
@@ -143,7 +139,7 @@ public final class NodeControl implements ControlPlane {
     return summaries.summary();
   }
 
-  /** Completes when the commits of this node so far are in the order log. */
+  @Override
   public CompletionStage<Long> flush() {
     return node.replicator().flush();
   }
@@ -152,11 +148,6 @@ public final class NodeControl implements ControlPlane {
   public List<MemberStatus> members() {
     long position = node.replicator().state().position();
     return MemberStatuses.of(node.config().self(), node.raft(), node.peers(), position, summary());
-  }
-
-  @Override
-  public boolean isUsable() {
-    return node.primaries().view().readable();
   }
 
   @Override
@@ -177,12 +168,6 @@ public final class NodeControl implements ControlPlane {
   }
 
   @Override
-  public boolean isPrimary() {
-    View view = node.primaries().view();
-    return view.role() == WriterRole.PRIMARY && view.serving();
-  }
-
-  @Override
   public Readiness readiness() {
     List<String> reasons = new ArrayList<>(health.reasons());
     node.served().obstacle().ifPresent(reasons::add);
@@ -200,23 +185,13 @@ public final class NodeControl implements ControlPlane {
     return replicating ? Optional.empty() : Optional.of(String.join("; ", health.reasons()));
   }
 
-  /** The primary hands over before it is removed. */
-  private static Function<RemoveRequest, CompletionStage<RemoveReply>> removal(
-      NodeParts node, Supplier<Optional<String>> obstacle) {
-    RemoveHandler remove =
-        new RemoveHandler(
-            node.config().self(),
-            node.raft(),
-            node.replicator()::state,
-            node.replicator()::reached,
-            obstacle);
-    return request ->
-        node.primaries().vacate(request.getNode()).thenCompose(done -> remove.remove(request));
-  }
-
-  private CompletionStage<DrainReply> drain(NodeParts node, DrainRequest request) {
-    return shards
-        .drain(request)
-        .thenCompose(reply -> node.primaries().moveAway(reply.getNode()).thenApply(done -> reply));
+  private static RemoveHandler removal(NodeParts node, Supplier<Optional<String>> obstacle) {
+    Replica replica = node.replica();
+    return new RemoveHandler(
+        node.config().self(),
+        node.raft(),
+        id -> replica.hasTakenPart(id) && !replica.removed().contains(id),
+        replica::reached,
+        obstacle);
   }
 }

@@ -1,6 +1,7 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.database.DatabaseReplica;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
@@ -15,6 +16,7 @@ public record NodeParts(
     NodeIdentity identity,
     SqliteReplicaStore store,
     Replicator replicator,
+    DatabaseReplica replica,
     RaftNode raft,
     PeerWatch peers,
     Primaries primaries,

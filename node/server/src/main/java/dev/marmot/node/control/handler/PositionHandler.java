@@ -4,6 +4,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Faults;
 import dev.marmot.node.control.Limits;
+import dev.marmot.node.replica.Replica;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.RolledBackException;
 import dev.marmot.node.replication.apply.Fencing;
@@ -12,37 +13,48 @@ import dev.marmot.proto.v1.PositionRequest;
 import dev.marmot.proto.v1.WaitReply;
 import dev.marmot.proto.v1.WaitRequest;
 import dev.marmot.raft.Failures;
-import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
-/** Reading on one node what was written on another one. Immutable. */
-record PositionHandler(int self, Replicator replicator) {
+/**
+ * Reading on one node what was written on another one. Immutable.
+ *
+ * @param confirm completes with a position that has this node's writes; fails if some were undone
+ */
+record PositionHandler(Replica replica, Supplier<CompletionStage<Long>> confirm) {
   /** An application may ask only after its commit was rolled back. */
   private static final Duration AFTER_ROLLBACK = Duration.ofMinutes(1);
 
+  static PositionHandler ofDatabase(int self, Replica replica, Replicator replicator) {
+    return new PositionHandler(
+        replica,
+        () -> {
+          if (replicator
+                  .fencing()
+                  .flatMap(Fencing::last)
+                  .filter(last -> System.nanoTime() - last.nanos() < AFTER_ROLLBACK.toNanos())
+                  .isPresent()
+              && replicator.state().writers().primary() != self) {
+            throw new ControlException(
+                Kind.FAILED, String.valueOf(new RolledBackException(self).getMessage()));
+          }
+          return replica.flush();
+        });
+  }
+
   CompletionStage<PositionReply> position(PositionRequest request) {
-    WriterTerm term = replicator.state().writers();
-    if (replicator
-            .fencing()
-            .flatMap(Fencing::last)
-            .filter(last -> System.nanoTime() - last.nanos() < AFTER_ROLLBACK.toNanos())
-            .isPresent()
-        && term.primary() != self) {
-      throw new ControlException(
-          Kind.FAILED, String.valueOf(new RolledBackException(self).getMessage()));
-    }
-    return within(replicator.flush().toCompletableFuture(), Limits.timeout(0), "order everything")
+    return within(confirm.get().toCompletableFuture(), Limits.timeout(0), "order everything")
         .thenApply(position -> PositionReply.newBuilder().setPosition(position).build());
   }
 
   CompletionStage<WaitReply> await(WaitRequest request) {
     Duration timeout = Limits.timeout(request.getTimeoutMillis());
     return within(
-            replicator.reached(request.getPosition()),
+            replica.reached(request.getPosition()),
             timeout,
             "reach position " + request.getPosition())
         .thenApply(position -> WaitReply.newBuilder().setPosition(position).build());
@@ -61,8 +73,7 @@ record PositionHandler(int self, Replicator replicator) {
               }
               String why =
                   cause instanceof TimeoutException
-                      ? "it is at %d after %d ms"
-                          .formatted(replicator.state().position(), timeout.toMillis())
+                      ? "it is at %d after %d ms".formatted(replica.position(), timeout.toMillis())
                       : String.valueOf(cause.getMessage());
               return CompletableFuture.failedFuture(
                   new ControlException(

@@ -5,13 +5,11 @@ import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.MovePrimaryRequest;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
 import dev.marmot.proto.v1.SetWritersRequest;
 import dev.marmot.proto.v1.WriterChoice;
 import dev.marmot.raft.LogId;
-import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
@@ -27,42 +25,14 @@ record PrimaryHandler(NodeParts node) {
   private static final Duration ANNOUNCED = Duration.ofHours(24);
 
   PrimaryReply.Builder status() {
-    View view = node.primaries().view();
-    return PrimaryReply.newBuilder()
-        .setWriters(view.role() == WriterRole.WRITER ? "all" : "primary")
+    return PrimaryCalls.describe(node.primaries().view())
         .setStandbyWrites(
             node.replicator().state().writers().standbyWrites() ? "replicate" : "refuse")
-        .setPrimary(view.primary().map(NodeId::value).orElse(0))
-        .setTerm(view.term())
-        .setRole(view.role().name())
-        .setServing(view.serving())
         .setRolledBackRows(node.replicator().fencing().map(Fencing::rows).orElse(0L));
   }
 
-  CompletionStage<PrimaryReply> show(PrimaryRequest request) {
-    return node.primaries()
-        .candidates()
-        .thenApply(
-            all -> {
-              PrimaryReply.Builder reply = status();
-              all.forEach(
-                  (id, candidate) ->
-                      reply
-                          .addCandidatesBuilder()
-                          .setNode(id)
-                          .setPreferred(candidate.getPreferred())
-                          .setObstacle(candidate.getObstacle()));
-              return reply.build();
-            });
-  }
-
-  CompletionStage<PrimaryReply> move(MovePrimaryRequest request) {
-    if (node.raft().members().stream()
-        .noneMatch(member -> member.id().value() == request.getTo())) {
-      throw ClusterFaults.invalid(
-          "to: must be a member; see `marmot status` (got %d)".formatted(request.getTo()));
-    }
-    return node.primaries().move(request.getTo()).thenApply(done -> status().build());
+  PrimaryCalls calls() {
+    return new PrimaryCalls(node.raft(), node.primaries(), this::status);
   }
 
   CompletionStage<PrimaryReply> set(SetWritersRequest request) {
@@ -160,8 +130,10 @@ record PrimaryHandler(NodeParts node) {
 
   CallHandlers addTo(CallHandlers handlers, NodeHealth health) {
     return handlers
-        .on(ControlGrpc.getPrimaryMethod(), this::show)
-        .on(ControlGrpc.getMovePrimaryMethod(), health.withQuorum("move the primary", this::move))
+        .on(ControlGrpc.getPrimaryMethod(), calls()::show)
+        .on(
+            ControlGrpc.getMovePrimaryMethod(),
+            health.withQuorum("move the primary", calls()::move))
         .on(ControlGrpc.getKeepUnsentMethod(), this::keepUnsent)
         .on(ControlGrpc.getSetWritersMethod(), health.withQuorum("change the writers", this::set));
   }

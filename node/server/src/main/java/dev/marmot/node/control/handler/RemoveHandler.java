@@ -8,12 +8,12 @@ import dev.marmot.raft.ChangeException;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.ReplicaState;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +29,14 @@ final class RemoveHandler {
   private final NodeId self;
   private final RaftNode raft;
   private final ClusterMembers members;
-  private final Supplier<ReplicaState> state;
+  private final IntPredicate halfRemoved;
   private final LongFunction<CompletionStage<Long>> reached;
   private final Supplier<Optional<String>> obstacle;
 
   /**
    * Puts it together.
    *
+   * @param halfRemoved whether a node that is out of the Raft logs has yet to be barred
    * @param reached completes when this node's file stands at a position or later
    * @param obstacle why this node does not replicate; empty when it does. Before, it may not have
    *     heard yet what the raft logs do not have any more
@@ -43,13 +44,13 @@ final class RemoveHandler {
   RemoveHandler(
       NodeId self,
       RaftNode raft,
-      Supplier<ReplicaState> state,
+      IntPredicate halfRemoved,
       LongFunction<CompletionStage<Long>> reached,
       Supplier<Optional<String>> obstacle) {
     this.self = self;
     this.raft = raft;
     this.members = new ClusterMembers(raft);
-    this.state = state;
+    this.halfRemoved = halfRemoved;
     this.reached = reached;
     this.obstacle = obstacle;
   }
@@ -67,7 +68,7 @@ final class RemoveHandler {
           what + "a node cannot remove itself; ask another member with --pane");
     }
     boolean isMember = members.isMember(node);
-    if (!isMember && !halfRemoved(node)) {
+    if (!isMember && !halfRemoved.test(node)) {
       throw members.none(what);
     }
     log.atWarn().addKeyValue("node", node).addKeyValue("force", force).log("removing a node");
@@ -97,12 +98,6 @@ final class RemoveHandler {
                     .formatted(node, cause.getMessage())
                 + " the command when there is a quorum",
             cause));
-  }
-
-  /** Out of the raft logs, but its epochs are not ended. */
-  private boolean halfRemoved(int node) {
-    long epoch = state.get().minEpochOf(node);
-    return epoch > 0 && epoch != ReplicaState.REMOVED;
   }
 
   private CompletionStage<Boolean> flushThenRemove(NodeId node, boolean force) {

@@ -1,7 +1,6 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.Readiness;
@@ -11,59 +10,37 @@ import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.primary.PrimarySurvey;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.ShardsRequest;
-import dev.marmot.proto.v1.StatusRequest;
-import dev.marmot.proto.v1.WorkReply;
-import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import io.grpc.MethodDescriptor;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /** Who in a witness answers which call of its operators. Thread-safe. */
 public final class WitnessControl implements ControlPlane {
   private final NodeId self;
-  private final WitnessStatus status;
-  private final ShardsHandler shards;
-  private final Meters meters;
-  private final CallHandlers handlers;
+  private final MemberHealth health;
+  private final SharedCalls calls;
 
   public WitnessControl(
       NodeConfig config,
       RaftNode raft,
-      WitnessStatus status,
+      MemberHealth health,
       Meters meters,
       HistoryRecorder history) {
     this.self = config.self();
-    this.status = status;
-    this.meters = meters;
-    this.shards = new ShardsHandler(self, raft, status.peers(), LogStatus::committed);
-    this.handlers =
-        new CallHandlers()
-            .atOnce(ControlGrpc.getStatusMethod(), status::status)
-            .atOnce(ControlGrpc.getEventsMethod(), EventsHandler::page)
-            .atOnce(ControlGrpc.getHistoryMethod(), history::history)
-            .atOnce(ControlGrpc.getConfigMethod(), request -> StatusHandler.options(config))
-            .atOnce(ControlGrpc.getWorkMethod(), request -> WorkReply.getDefaultInstance())
-            .atOnce(ControlGrpc.getThreadsMethod(), EventsHandler::threads)
-            .atOnce(ControlGrpc.getSetLogLevelMethod(), EventsHandler::level)
-            .on(ControlGrpc.getPrimaryMethod(), request -> PrimarySurvey.ask(raft))
-            .atOnce(ControlGrpc.getShardsMethod(), shards::show)
-            .on(ControlGrpc.getSetShardsMethod(), shards::set)
-            .on(ControlGrpc.getMoveMethod(), shards::move)
-            .on(ControlGrpc.getDrainMethod(), shards::drain)
-            .on(ControlGrpc.getRebalanceMethod(), shards::rebalance);
+    this.health = health;
+    this.calls = new SharedCalls(config, raft, health, meters, history);
+    calls.handlers.on(ControlGrpc.getPrimaryMethod(), request -> PrimarySurvey.ask(raft));
   }
 
   @Override
   public <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
-    if (!handlers.knows(method)) {
+    if (!calls.handlers.knows(method)) {
       throw noDatabase();
     }
-    return handlers.call(method, request);
+    return calls.handlers.call(method, request);
   }
 
   private ControlException noDatabase() {
@@ -79,10 +56,7 @@ public final class WitnessControl implements ControlPlane {
 
   @Override
   public String metrics() {
-    return meters.scrape(
-        status.status(StatusRequest.getDefaultInstance()),
-        shards.show(ShardsRequest.getDefaultInstance()),
-        Map.of());
+    return calls.metrics();
   }
 
   /** A failure of the raft logs ends the process. */
@@ -99,6 +73,6 @@ public final class WitnessControl implements ControlPlane {
 
   @Override
   public Readiness readiness() {
-    return status.readiness();
+    return health.readiness();
   }
 }

@@ -53,9 +53,13 @@ class ShardsHandlerTest {
       new RemoveHandler(
           new NodeId(1),
           raft,
-          () -> new ReplicaState(1, 50, 7, 1, Map.of(), epochs, 0),
+          this::isHalfRemoved,
           CompletableFuture::completedFuture,
           Optional::empty);
+
+  private boolean isHalfRemoved(int node) {
+    return epochs.containsKey(node) && epochs.get(node) != ReplicaState.REMOVED;
+  }
 
   private CompletionStage<SetShardsReply> set(int number) {
     return shards.set(SetShardsRequest.newBuilder().setShards(number).build());
@@ -108,7 +112,7 @@ class ShardsHandlerTest {
         new RemoveHandler(
             new NodeId(1),
             raft,
-            () -> new ReplicaState(1, 50, 7, 1, Map.of(), epochs, 0),
+            this::isHalfRemoved,
             position ->
                 position > FakeRaftNode.COMMITTED && !raft.done.contains("remove n3 by force")
                     ? CompletableFuture.failedFuture(new TimeoutException())
@@ -130,7 +134,7 @@ class ShardsHandlerTest {
         new RemoveHandler(
             new NodeId(1),
             raft,
-            () -> new ReplicaState(1, -1, 7, 1, Map.of(), epochs, 0),
+            this::isHalfRemoved,
             CompletableFuture::completedFuture,
             () -> Optional.of("it has just started"));
 

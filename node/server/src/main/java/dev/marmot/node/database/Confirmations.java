@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.database;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -53,7 +53,7 @@ final class Confirmations {
   }
 
   /** For the commits from now on. */
-  WriteAccess.Receipt begin() {
+  Supplier<CompletableFuture<Long>> begin() {
     BooleanSupplier receipt = replicator.receipt();
     Optional<OversizedWrite> before = store.lastOversizedWrite();
     return () -> {

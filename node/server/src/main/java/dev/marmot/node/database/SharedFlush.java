@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.database;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,4 +1,4 @@
-package dev.marmot.node.witness;
+package dev.marmot.node.start;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.WitnessState;
@@ -8,14 +8,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** What a witness keeps besides its identity and its raft logs. Thread-safe. */
-public final class WitnessFile {
+/**
+ * What a member that marks no SQLite file keeps besides its identity and its Raft logs.
+ * Thread-safe.
+ */
+public final class MemberFile {
   private final Path file;
   private volatile WitnessState state;
 
-  /** Reads it from a node's directory; a new directory has an empty one. */
-  public WitnessFile(Path directory) throws IOException {
-    this.file = directory.resolve("witness");
+  /** Reads it; a missing file is empty. */
+  public MemberFile(Path file) throws IOException {
+    this.file = file;
     try {
       this.state =
           Files.exists(file)

@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.database;
 
 import dev.marmot.sqlite.doctor.OtherDatabases;
 import dev.marmot.sqlite.store.SqliteReplicaStore;

@@ -1,11 +1,8 @@
-package dev.marmot.node.witness;
+package dev.marmot.node.start;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.StartCheck;
-import dev.marmot.node.start.Enrollment;
-import dev.marmot.node.start.FirstContents;
-import dev.marmot.node.start.Introduction;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -18,19 +15,20 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * What the start of a witness found out. Immutable.
+ * What the start of a witness, or of a node with a directory, found out. Immutable.
  *
  * @param members everybody who is known, this node included
  * @param joining whether this node has to be made a member first
  */
-public record WitnessStart(
-    NodeIdentity identity, List<Member> members, boolean joining, WitnessFile file) {
+public record MemberStart(
+    NodeIdentity identity, List<Member> members, boolean joining, MemberFile file) {
   /** Checks that options, directory and cluster belong together, and records this start. */
-  public static WitnessStart prepare(
+  public static MemberStart prepare(
       NodeConfig config, NodeDirectory directory, Consumer<String> progress) throws IOException {
     Enrollment enrollment = new Enrollment(config, directory, progress);
     Enrollment.Enrolled found = enrollment.find();
-    WitnessFile file = new WitnessFile(directory.path());
+    MemberFile file =
+        new MemberFile(directory.path().resolve(config.witness() ? "witness" : "member"));
     boolean bound =
         RatisNode.name(directory.raftLogs()).isPresent() || file.state().getFirst().getAgreed();
     Optional<String> refusal =
@@ -38,7 +36,7 @@ public record WitnessStart(
             .stored()
             .flatMap(
                 stored ->
-                    StartCheck.witnessRefusal(found.wanted(), directory.path(), stored, bound));
+                    StartCheck.memberRefusal(found.wanted(), directory.path(), stored, bound));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
     }
@@ -65,14 +63,14 @@ public record WitnessStart(
           }
         });
     directory.identity(identity);
-    return new WitnessStart(
+    return new MemberStart(
         identity.toBuilder().setStart(file.state().getStart()).build(),
         found.members(),
         joining,
         file);
   }
 
-  private static void checkNotRestored(NodeIdentity identity, WitnessFile file, KnownLife known)
+  private static void checkNotRestored(NodeIdentity identity, MemberFile file, KnownLife known)
       throws IOException {
     if (known.getStartFile() == identity.getFile() && known.getStart() > file.state().getStart()) {
       throw new IOException(

@@ -4,13 +4,11 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.start.Version;
-import dev.marmot.node.witness.WitnessRetention;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
-import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
@@ -27,36 +25,36 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A witness's picture of itself. Thread-safe. */
-public final class WitnessStatus {
-  private static final Logger log = LoggerFactory.getLogger(WitnessStatus.class);
+/** How a witness, or a node with a directory, sees itself. Thread-safe. */
+public final class MemberHealth {
+  private static final Logger log = LoggerFactory.getLogger(MemberHealth.class);
   private static final Duration STARTING = Duration.ofSeconds(5);
 
   private final NodeConfig config;
   private final NodeIdentity identity;
   private final RaftNode raft;
   private final PeerWatch peers;
-  private final WitnessRetention retention;
+  private final MemberData data;
   private final List<Supplier<Optional<String>>> obstacles;
   private final Set<String> noted = new CopyOnWriteArraySet<>();
   private final long startedNanos = System.nanoTime();
   private volatile boolean everReady;
 
   /**
-   * @param obstacles what else may keep the witness from being ready; each says why while it does
+   * @param obstacles what else may keep the node from being ready; each says why while it does
    */
-  public WitnessStatus(
+  public MemberHealth(
       NodeConfig config,
       NodeIdentity identity,
       RaftNode raft,
       PeerWatch peers,
-      WitnessRetention retention,
+      MemberData data,
       List<Supplier<Optional<String>>> obstacles) {
     this.config = config;
     this.identity = identity;
     this.raft = raft;
     this.peers = peers;
-    this.retention = retention;
+    this.data = data;
     this.obstacles = List.copyOf(obstacles);
   }
 
@@ -90,6 +88,7 @@ public final class WitnessStatus {
     logs.forEach(one -> one.trouble().ifPresent(reasons::add));
     raft.shortage().ifPresent(reasons::add);
     obstacles.forEach(obstacle -> obstacle.get().ifPresent(reasons::add));
+    reasons.addAll(data.obstacles());
     if (!everReady) {
       peers.differing().ifPresent(reasons::add);
     }
@@ -98,12 +97,12 @@ public final class WitnessStatus {
     }
     if (reasons.isEmpty() && !everReady) {
       everReady = true;
-      log.atInfo().log("voting as a witness");
+      log.atInfo().log(data.readyMessage());
     }
     return new Readiness(
         reasons.isEmpty(),
         reasons,
-        Stream.of(retention.warnings(), noted, config.warnings(Instant.now()))
+        Stream.of(data.warnings(), noted, config.warnings(Instant.now()))
             .flatMap(Collection::stream)
             .toList());
   }
@@ -128,11 +127,13 @@ public final class WitnessStatus {
   }
 
   private NodeSummary summary(Readiness readiness) {
-    return NodeSummary.newBuilder()
+    NodeSummary.Builder summary = NodeSummary.newBuilder();
+    data.describe(summary);
+    return summary
         .setState(state(readiness).name())
         .setVersion(Version.current())
         .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNanos))
-        .setRaftBytes(retention.bytes())
+        .setRaftBytes(data.raftBytes())
         .addAllWarnings(SummaryHandler.abridged(readiness.warnings()))
         .setDrained(raft.isDrained())
         .setProblem(
@@ -147,9 +148,14 @@ public final class WitnessStatus {
     return MemberStatuses.of(config.self(), raft, peers, position(), summary());
   }
 
-  /** The position of a witness is the commit index of its order log. */
+  /** The index of the order log at which this node stands. */
   public long position() {
-    return raft.committed(LogId.ORDER);
+    return data.position();
+  }
+
+  /** Up to where a log is applied; what of a shard is applied shows in the order log. */
+  long applied(LogStatus log) {
+    return log.log().isOrderLog() ? Math.min(position(), log.committed()) : log.committed();
   }
 
   StatusReply status(StatusRequest request) {
@@ -177,7 +183,8 @@ public final class WitnessStatus {
                     .addCertificatesBuilder()
                     .setOption(option)
                     .setExpiresMillis(end.toEpochMilli()));
-    raft.status().forEach(one -> reply.addLogs(StatusHandler.log(one, one.committed())));
+    raft.status().forEach(one -> reply.addLogs(StatusHandler.log(one, applied(one))));
+    data.describe(reply);
     return reply.build();
   }
 }

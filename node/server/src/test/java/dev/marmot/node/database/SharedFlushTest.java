@@ -1,4 +1,4 @@
-package dev.marmot.node.primary;
+package dev.marmot.node.database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

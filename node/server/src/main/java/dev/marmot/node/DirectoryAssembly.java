@@ -1,0 +1,81 @@
+package dev.marmot.node;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.handler.DirectoryControl;
+import dev.marmot.node.control.handler.DirectoryData;
+import dev.marmot.node.control.handler.MemberHealth;
+import dev.marmot.node.directory.ReplicatedDirectory;
+import dev.marmot.node.history.HistoryRecorder;
+import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.peer.MembershipCalls;
+import dev.marmot.node.peer.PeerCalls;
+import dev.marmot.node.peer.WitnessCalls;
+import dev.marmot.node.primary.Primaries;
+import dev.marmot.proto.v1.NodeIdentity;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerIdentity;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.ratis.peer.BulkLinks;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Puts the parts of a node with {@code --data-dir} together. Confined to the thread that starts it.
+ *
+ * @param parts receives what has to be closed, also when the start fails midway
+ * @param failed told what ends the node later
+ */
+record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> failed) {
+  /** Builds all parts, and starts them. */
+  ControlPlane assemble(Consumer<String> progress) throws IOException {
+    ReplicatedDirectory.prepare(config);
+    MemberAssembly member = new MemberAssembly(config, parts, failed, progress);
+    NodeIdentity identity = member.start.identity();
+    ReplicatedDirectory directory = parts.add(new ReplicatedDirectory(config, member.directory));
+    ProxyAssembly proxy = new ProxyAssembly(config);
+    Availability availability = new Availability(config, parts, directory, proxy);
+    Map<String, PeerHandler> handlers = handlers(member, directory);
+    handlers.putAll(availability.handlers());
+    handlers.putAll(proxy.handlers());
+    RaftNode raft =
+        member.openRaft(
+            handlers,
+            directory.listener(),
+            directory::hasTakenPart,
+            node -> directory.removed().contains(node));
+    BulkLinks links =
+        parts.add(
+            new BulkLinks(
+                new PeerIdentity(identity.getCluster(), config.self(), config.security().trust()),
+                raft::members));
+    parts.add(directory::stop); // before the logs that it reads and proposes to
+    Meters meters = member.meters();
+    Primaries primaries = availability.start(raft, member.format, meters);
+    member.takePart(raft, () -> directory.start(raft, links::to, availability::applicationRuns));
+    DirectoryData data = new DirectoryData(raft, directory, primaries, availability);
+    HistoryRecorder history = new HistoryRecorder(config.self());
+    MemberHealth health = member.watch(raft, data, history);
+    availability.tryRelease(raft, member.latePeers.join(), member.directory);
+    DirectoryControl control = new DirectoryControl(config, raft, health, data, meters, history);
+    meters.beforePush(control::metrics);
+    proxy.start(identity, raft, primaries, meters, parts);
+    return control;
+  }
+
+  private static Map<String, PeerHandler> handlers(
+      MemberAssembly member, ReplicatedDirectory directory) {
+    NodeIdentity identity = member.start.identity();
+    Map<String, PeerHandler> handlers = new HashMap<>(directory.handlers());
+    handlers.putAll(
+        PeerCalls.handlers(
+            identity, directory, member::standing, member::introduced, member.format));
+    handlers.putAll(
+        MembershipCalls.handlers(
+            identity, member.lateRaft, member.latePeers, directory, member.format));
+    handlers.putAll(WitnessCalls.ofServer(member.lateRaft, directory));
+    return handlers;
+  }
+}

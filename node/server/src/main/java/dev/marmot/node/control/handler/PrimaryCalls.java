@@ -1,0 +1,68 @@
+package dev.marmot.node.control.handler;
+
+import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.node.primary.WriterRole;
+import dev.marmot.proto.v1.DrainReply;
+import dev.marmot.proto.v1.DrainRequest;
+import dev.marmot.proto.v1.MovePrimaryRequest;
+import dev.marmot.proto.v1.PrimaryReply;
+import dev.marmot.proto.v1.PrimaryRequest;
+import dev.marmot.proto.v1.RemoveReply;
+import dev.marmot.proto.v1.RemoveRequest;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Shows and moves the primary, whatever it replicates. Immutable.
+ *
+ * @param status the reply without the candidates
+ */
+record PrimaryCalls(RaftNode raft, Primaries primaries, Supplier<PrimaryReply.Builder> status) {
+  static PrimaryReply.Builder describe(WriteAccess.View view) {
+    return PrimaryReply.newBuilder()
+        .setWriters(view.role() == WriterRole.WRITER ? "all" : "primary")
+        .setPrimary(view.primary().map(NodeId::value).orElse(0))
+        .setTerm(view.term())
+        .setRole(view.role().name())
+        .setServing(view.serving());
+  }
+
+  CompletionStage<PrimaryReply> show(PrimaryRequest request) {
+    return primaries
+        .candidates()
+        .thenApply(
+            all -> {
+              PrimaryReply.Builder reply = status.get();
+              all.forEach(
+                  (id, candidate) ->
+                      reply
+                          .addCandidatesBuilder()
+                          .setNode(id)
+                          .setPreferred(candidate.getPreferred())
+                          .setObstacle(candidate.getObstacle()));
+              return reply.build();
+            });
+  }
+
+  CompletionStage<PrimaryReply> move(MovePrimaryRequest request) {
+    if (raft.members().stream().noneMatch(member -> member.id().value() == request.getTo())) {
+      throw ClusterFaults.invalid(
+          "to: must be a member; see `marmot status` (got %d)".formatted(request.getTo()));
+    }
+    return primaries.move(request.getTo()).thenApply(done -> status.get().build());
+  }
+
+  /** The primary hands over before it is removed. */
+  CompletionStage<RemoveReply> remove(RemoveHandler handler, RemoveRequest request) {
+    return primaries.vacate(request.getNode()).thenCompose(done -> handler.remove(request));
+  }
+
+  CompletionStage<DrainReply> drain(ShardsHandler shards, DrainRequest request) {
+    return shards
+        .drain(request)
+        .thenCompose(reply -> primaries.moveAway(reply.getNode()).thenApply(done -> reply));
+  }
+}
