@@ -37,6 +37,7 @@ POCKETBASE = "github.com/pocketbase/pocketbase/examples/base@v0.36.8"
 
 # conda-forge
 GITEA = "gitea=1.25.5"
+NTFY = "ntfy=2.21.0"
 HELM = "kubernetes-helm=4.2.0"
 JAVA_25 = "openjdk=25.0.2"
 

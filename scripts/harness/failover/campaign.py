@@ -57,9 +57,12 @@ class Result:
 class Campaign:
     """Runs once, with its files below `home`."""
 
+    machine_type = Machine
+
     def __init__(self, workload: Workload, plan: Plan, home: Path, chance: random.Random) -> None:
         self.workload, self.plan, self.home, self.chance = workload, plan, home, chance
-        self.machines = [Machine(number, str(home / f"n{number}")) for number in range(1, 3 if plan.witness else 4)]
+        self.machines = [self.machine_type(number, str(home / f"n{number}"))
+                         for number in range(1, 3 if plan.witness else 4)]
         self.nodes = [*self.machines, *([Witness(3, str(home / "n3"))] if plan.witness else [])]
         port = APPLICATION_PORTS[0] if plan.bypass else PROXY_PORT
         self.load = load.Load(workload, [Entrance(machine, port) for machine in self.machines], home / "history.log")
@@ -74,6 +77,7 @@ class Campaign:
                 stack.enter_context(node)
             try:
                 Cluster(self.nodes).start(LIMIT)
+                self._prepare()
                 with self.load:
                     self._await_service()
                     for fault in self.plan.faults:
@@ -104,6 +108,9 @@ class Campaign:
             machine.disk = power.Disk(machine.home, preloaded)
         for node in self.nodes:
             node.variables["MARMOT_CLUSTER_SECRET"] = secret
+
+    def _prepare(self) -> None:
+        """What has to happen in the running cluster before the load."""
 
     def _copy(self, database: Path, name: str) -> Supervisable:
         return self.workload.driver(

@@ -6,11 +6,15 @@ import statistics
 import sys
 import tempfile
 from pathlib import Path
+from typing import Mapping
 
 from .. import command, network
 from ..migrating.single_writer import print_problems
 from .campaign import Campaign, Plan, Result
+from .directory import DirectoryCampaign
+from .recipes import RECIPES
 from .server import FAULTS
+from .workload import Workload
 from .workloads import WORKLOADS
 
 COLUMNS = (*FAULTS, "acknowledged", "failed", "rolled back", "election s", "outage s")
@@ -26,9 +30,12 @@ with its id and owner, the application's invariants must hold, and the files mus
 The table counts failovers by fault, writes, and rows that deposed primaries rolled back. Its times are medians, from
 the fault to a new primary and to the first acknowledged write.
 
-Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea. Exit code 0: no problem was found.""")
-    parser.add_argument("--app", action="append", metavar="NAME", choices=list(WORKLOADS),
-                        help="check this application; can be repeated (all: %(choices)s)")
+Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea and ntfy.
+Exit code 0: no problem was found.""")
+    parser.add_argument("--app", action="append", metavar="NAME", choices=sorted({*WORKLOADS, *RECIPES}),
+                        help=f"check this application; can be repeated (all: {', '.join(WORKLOADS)})")
+    parser.add_argument("--data-dir", action="store_true",
+                        help=f"replicate the whole directory, and count files set aside (all: {', '.join(RECIPES)})")
     parser.add_argument("--fault", action="append", metavar="NAME", choices=FAULTS,
                         help="use this fault; can be repeated (all: %(choices)s)")
     parser.add_argument("--failovers", type=int, default=4, metavar="N", help="for each application (%(default)s)")
@@ -65,10 +72,14 @@ def main() -> None:
     chosen = parser.parse_args()
     if chosen.failovers < 1:
         parser.error("--failovers must be at least 1")
-    names, packages = list(dict.fromkeys(chosen.app or WORKLOADS)), chosen.packages.resolve()
+    workloads: Mapping[str, Workload] = RECIPES if chosen.data_dir else WORKLOADS
+    campaign = DirectoryCampaign if chosen.data_dir else Campaign
+    names, packages = list(dict.fromkeys(chosen.app or workloads)), chosen.packages.resolve()
+    if unknown := set(names) - set(workloads):
+        parser.error(f"{unknown.pop()} is checked only {'without' if chosen.data_dir else 'with'} --data-dir")
     with command.folder(chosen.dir, "check") as home:
         for name in names:
-            WORKLOADS[name].driver.install(packages)
+            workloads[name].install(packages)
         network.isolate()
         print(f"seed {chosen.seed}, {'two servers and a witness' if chosen.witness else 'three servers'}")
         print_row("application", COLUMNS, "result")
@@ -80,7 +91,7 @@ def main() -> None:
             folder = Path(home, name)
             folder.mkdir()
             plan = Plan(faults[:chosen.failovers], chosen.minutes, chosen.witness, chosen.bypass_proxy, packages)
-            result = Campaign(WORKLOADS[name], plan, folder, chance).run()
+            result = campaign(workloads[name], plan, folder, chance).run()
             print_result(name, result)
             print_problems(result.problems, str(folder))
             failed += [name] if result.problems else []

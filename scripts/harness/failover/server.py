@@ -38,12 +38,17 @@ class Machine(CabledNode):
         except OSError:
             return False
 
+    @property
+    def marker(self) -> str:
+        """A variable that only its application has."""
+        return f"MARMOT_DB_PATH={self.db}"
+
     def application(self) -> list[int]:
         """The processes of its application."""
         found = []
         for path in Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):  # it has exited
-                if f"MARMOT_DB_PATH={self.db}\0".encode() in (path / "environ").read_bytes():
+                if f"{self.marker}\0".encode() in (path / "environ").read_bytes():
                     found.append(int(path.name))
         return found
 

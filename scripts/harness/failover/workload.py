@@ -5,6 +5,7 @@ import http.client
 import json
 import sqlite3
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Iterator
 
 from ..compatibility.client import Refused
@@ -46,6 +47,10 @@ class Workload(abc.ABC):
 
     driver: type[Supervisable]
     rows: str  # a query for the name, key and owner of everything that `write` stores
+
+    def install(self, packages: Path) -> None:
+        """Installs the application, unless an earlier run has."""
+        self.driver.install(packages)
 
     def seed(self, copy: Supervisable) -> None:
         """Creates accounts in a copy that runs on a plain file, which then becomes the file of every node."""

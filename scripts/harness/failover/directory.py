@@ -1,0 +1,131 @@
+"""The failovers of an application whose whole directory replicates."""
+import contextlib
+import hashlib
+import itertools
+import os
+import shlex
+import sqlite3
+import stat
+from pathlib import Path
+
+from .. import power
+from ..cluster import introduce
+from ..program import failures
+from .campaign import COMPARISONS, LIMIT, Campaign
+from .judge import Write
+from .recipes import Recipe
+from .server import APPLICATION_PORTS, PROXY_PORT, Machine
+from .workload import Entrance
+
+SIDECARS = ("-wal", "-shm", "-journal")
+
+
+class DirectoryMachine(Machine):
+    """A node with --data-dir."""
+
+    @property
+    def data(self) -> Path:
+        """Its directory."""
+        return Path(self.home, "data")
+
+    @property
+    def marker(self) -> str:
+        return f"MARMOT_DATA_DIR={self.data}"
+
+    def command(self) -> list[str]:
+        return [f"--data-dir={self.data}" if word.startswith("--db-path=") else word for word in super().command()]
+
+    def set_aside(self) -> int:
+        """How many files it has set aside."""
+        return sum(path.is_file() for path in Path(self.raft, f"node-{self.number}", "set-aside").rglob("*"))
+
+
+def is_database(path: Path) -> bool:
+    """By its header."""
+    with contextlib.suppress(FileNotFoundError, IsADirectoryError), open(path, "rb") as file:
+        return file.read(16) == b"SQLite format 3\0"
+    return False
+
+
+def pages(path: Path) -> bytes:
+    """Those of a database at its last commit, which must be sound."""
+    options = "mode=ro" if any(Path(f"{path}{suffix}").exists() for suffix in SIDECARS) else "immutable=1"
+    with contextlib.closing(sqlite3.connect(f"{path.as_uri()}?{options}", timeout=LIMIT, uri=True)) as db:
+        if (verdict := db.execute("PRAGMA integrity_check").fetchone()[0]) != "ok":
+            raise RuntimeError(f"{path} is damaged: {verdict}")
+        return db.serialize()
+
+
+def listing(root: Path) -> dict[str, str]:
+    """What an application would find in a directory, by path."""
+    found = {}
+    for path in root.rglob("*"):
+        name = str(path.relative_to(root))
+        with contextlib.suppress(FileNotFoundError):  # the application has just removed it
+            info = path.lstat()
+            if path.is_symlink():
+                found[name] = f"a link to {os.readlink(path)}"
+            elif path.is_dir():
+                found[name] = stat.filemode(info.st_mode)
+            elif is_database(path):
+                found[name] = f"{stat.filemode(info.st_mode)} {hashlib.sha256(pages(path)).hexdigest()[:16]}"
+            elif path.is_file() and not (name.endswith(SIDECARS) and is_database(Path(str(path).rpartition("-")[0]))):
+                found[name] = (f"{stat.filemode(info.st_mode)} {info.st_mtime_ns}"
+                               f" {hashlib.sha256(path.read_bytes()).hexdigest()[:16]}")
+    return found
+
+
+class DirectoryCampaign(Campaign):
+    """All servers begin without files. `rolled_back` counts the files that they have set aside."""
+
+    machine_type = DirectoryMachine
+
+    @property
+    def _recipe(self) -> Recipe:
+        assert isinstance(self.workload, Recipe)
+        return self.workload
+
+    @property
+    def _servers(self) -> list[DirectoryMachine]:
+        return [machine for machine in self.machines if isinstance(machine, DirectoryMachine)]
+
+    def _furnish(self) -> None:
+        """Applications store their paths, so each sees its server's directory at the same one."""
+        seen = self.home / "data"
+        seen.mkdir()
+        before, command = (
+            "unshare --mount sh -c " + shlex.quote(f'mount --bind "$MARMOT_DATA_DIR" {seen} && cd {seen} && ({text})')
+            if text else "" for text in self._recipe.commands(seen, self.home))
+        introduce(self.nodes)
+        secret, preloaded = os.urandom(24).hex(), power.library(str(self.home))
+        for machine in self._servers:
+            machine.options += [f"--exec-before={before}", f"--exec={command}", f"--proxy=127.0.0.1:{PROXY_PORT}",
+                                f"--proxy-to=127.0.0.1:{APPLICATION_PORTS[0]}", f"--proxy-hold={LIMIT}s"]
+            machine.disk = power.Disk(machine.home, preloaded)
+        for node in self.nodes:
+            node.variables["MARMOT_CLUSTER_SECRET"] = secret
+
+    def _prepare(self) -> None:
+        self._recipe.prepare(Entrance(self.machines[0], PROXY_PORT))
+
+    def _judge(self, acknowledged: list[Write]) -> None:
+        problems = self.result.problems
+        entrances = [Entrance(machine, PROXY_PORT) for machine in self.machines]
+        for write, entrance in zip(acknowledged, itertools.cycle(entrances)):
+            problems += self.workload.ask(entrance, write)
+        for _ in range(COMPARISONS):  # the application still writes now and then
+            if not (differences := self._differences()):
+                break
+        problems += differences
+        self.machines[0].tell("verify")
+        for machine in self._servers:
+            problems += [f"{machine.name}: {line}" for line in self._recipe.inspect(machine.data)]
+            self.result.rolled_back += machine.set_aside()
+        problems += failures(self.nodes)
+
+    def _differences(self) -> list[str]:
+        self._await(lambda: all(machine.barrier(5) for machine in self.machines), "every server to catch up", 0.3)
+        (first, name), *others = [(listing(machine.data), machine.name) for machine in self._servers]
+        return [f"{path} is {first.get(path)} on {name}, but {files.get(path)} on {other}"
+                for files, other in others for path in sorted(first.keys() | files.keys())
+                if first.get(path) != files.get(path)]

@@ -1,0 +1,306 @@
+"""The command scripts/check directory: what an operator does with a cluster that replicates a directory."""
+import contextlib
+import json
+import os
+import random
+import shutil
+import sqlite3
+import statistics
+import subprocess
+import time
+from pathlib import Path
+from typing import Callable
+
+from .. import command
+from ..cluster import Cluster, introduce
+from ..network import LIBC
+from ..node import Node, free_ports, wait
+from ..program import failures
+from ..tools import output
+from .directory import listing
+
+LIMIT = 60  # seconds
+CLONE_NEWNS = 0x20000
+MIB = 1 << 20
+
+
+class Server(Node):
+    """A node on loopback. Its application only waits; this script writes in its place."""
+
+    def __init__(self, number: int, home: Path) -> None:
+        raft, pane = free_ports(2)
+        super().__init__(number, str(home / f"n{number}"), f"127.0.0.1:{raft}", pane)
+        self.data = Path(self.home, "data")
+
+    def command(self) -> list[str]:
+        words: list[str] = [word for word in super().command() if not word.startswith("--db-path=")]
+        return words if "--witness" in words else [*words, f"--data-dir={self.data}", "--exec=exec sleep infinity"]
+
+    def is_primary(self) -> bool:
+        """As a load balancer sees it."""
+        try:
+            return bool(self.alive and self.ask("/primary", 1))
+        except OSError:
+            return False
+
+    def confirm(self) -> None:
+        """Returns when the proxy would release a response."""
+        self.ask("/api/v1/position", LIMIT)
+
+    def refusal(self, *arguments: str) -> str:
+        """What a command says that must fail."""
+        try:
+            return "it succeeded: " + str(self.tell(*arguments))
+        except RuntimeError as e:
+            return str(e)
+
+    def set_aside(self) -> list[str]:
+        """The names of the files that it has set aside."""
+        folder = Path(self.raft, f"node-{self.number}", "set-aside")
+        return sorted(path.name for path in folder.rglob("*") if path.is_file())
+
+
+def primary_of(servers: list[Server]) -> Server:
+    """Waits until one serves."""
+    found: list[Server] = []
+
+    def search() -> bool:
+        found.extend(server for server in servers if server.is_primary())
+        return bool(found or failures(servers))
+    wait(search, "a primary", LIMIT)
+    if not found:
+        raise RuntimeError(failures(servers)[0])
+    return found[0]
+
+
+def expect_equal(what: str, servers: list[Server], wanted: dict[str, str]) -> None:
+    """Waits until the servers are ready and have these files."""
+    primary = primary_of(servers)
+    position = json.loads(primary.ask("/api/v1/position", LIMIT))["position"]
+    for server in servers:
+        wait(lambda one=server: one.ready() and int(one.status()["positionIndex"]) >= int(position),
+             f"{server.name} to catch up", LIMIT)
+        if differing := set(listing(server.data).items()) ^ set(wanted.items()):
+            raise RuntimeError(f"{what}: {server.name} differs in {sorted(differing)[:6]}")
+    print(f"  {what}: equal on {len(servers)} servers", flush=True)
+
+
+def work(root: Path, chance: random.Random) -> None:
+    """Transactions across two files, with what triggers cannot see, and file operations."""
+    with contextlib.closing(sqlite3.connect(root / "app.db", isolation_level=None, timeout=LIMIT)) as db:
+        db.create_collation("backwards", lambda one, other: (one < other) - (one > other))
+        db.execute("ATTACH ? AS other", (str(root / "other.db"),))
+        for name in ("main", "other"):
+            db.execute(f"PRAGMA {name}.journal_mode={chance.choice(['WAL', 'WAL', 'DELETE', 'PERSIST', 'MEMORY'])}")
+            db.execute(f"CREATE TABLE IF NOT EXISTS {name}.t(id INTEGER PRIMARY KEY, data BLOB)")
+        for _ in range(20):
+            key = chance.randrange(30)
+            db.execute("BEGIN")
+            for name in ("main", "other"):
+                db.execute(f"REPLACE INTO {name}.t SELECT ?, zeroblob(20000) ORDER BY 1 COLLATE backwards", (key,))
+            with db.blobopen("t", "data", key) as blob:
+                blob.write(chance.randbytes(chance.randrange(20000)))
+            db.execute("COMMIT")
+            db.execute(chance.choice(["SELECT 1"] * 6 + ["VACUUM", "PRAGMA wal_checkpoint(TRUNCATE)"])).fetchall()
+            folder = root / "uploads" / str(key % 3)
+            folder.mkdir(parents=True, exist_ok=True)
+            (root / "part").write_bytes(chance.randbytes(chance.choice([0, 100, 600_000])))
+            (root / "part").rename(folder / str(key))
+    shutil.rmtree(root / "uploads" / str(chance.randrange(3)), ignore_errors=True)
+
+
+def work_on(primary: Server, chance: random.Random) -> dict[str, str]:
+    """What the directory holds after some confirmed work."""
+    work(primary.data, chance)
+    primary.confirm()
+    return listing(primary.data)
+
+
+def membership(home: Path, chance: random.Random) -> None:
+    """Begins with one server's files, and goes through each change of the members."""
+    one, two, witness, four = nodes = [Server(number, home) for number in range(1, 5)]
+    introduce(nodes[:3], "--max-log-entries=16")
+    witness.options.append("--witness")
+    two.data.mkdir()
+    work(two.data, chance)
+    files = listing(two.data)
+    with Cluster(nodes):
+        Cluster(nodes[:3]).start(LIMIT)
+        expect_equal("two servers and a witness begin with the files of one", [one, two], files)
+        files = work_on(two, chance)
+        two.tell("primary", "move", "1")
+        expect_equal("a handover", [one, two], files)
+        command.expect("set aside by it", str(one.set_aside() + two.set_aside()), "[]")
+        command.expect("a command that needs rows", one.refusal("conflicts"), "this command needs --db-path")
+
+        two.stop()
+        files = work_on(one, chance)
+        one.kill()
+        (one.data / "unconfirmed").write_text("late", encoding="utf-8")
+        two.start()
+        expect_equal("the witness supplies what only a dead server had", [two], files)
+        one.start()
+        expect_equal("that server returns", [one, two], files)
+        command.expect("set aside by it", str(one.set_aside()), "['unconfirmed']")
+
+        four.options = [f"--join={one.address}"]
+        four.start()
+        expect_equal("a server joins", [one, two, four], files)
+        one.tell("remove", "--node=3")
+        witness.kill()
+        one.kill()
+        shutil.rmtree(one.raft)
+        shutil.rmtree(one.data)
+        one.options = [f"--join={two.address}", "--replace"]
+        one.start()
+        files = work_on(primary_of([two, four]), chance)
+        expect_equal("the witness is removed, and a server replaced", [one, two, four], files)
+        command.expect("verify", four.tell("verify"), "equal at position")
+
+
+def restarts(home: Path, chance: random.Random) -> None:
+    """Kills, a restart of all nodes, and an emptied directory."""
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        victim = primary_of(servers)
+        files = work_on(victim, chance)
+        victim.kill()
+        shutil.rmtree(victim.data)
+        victim.data.mkdir()
+        victim.start()
+        expect_equal("the primary returns with an empty directory", servers, files)
+
+        files = work_on(primary_of(servers), chance)
+        cluster.kill_all()
+        cluster.start(LIMIT)
+        expect_equal("all nodes are killed", servers, files)
+
+        victim = primary_of(servers)
+        subprocess.run(["rm", "-r", *victim.data.iterdir()], check=True)
+        wait(lambda: "the cluster keeps them" in victim.said(), "the primary to refuse an empty directory", LIMIT)
+        wait(victim.ready, "its repair", LIMIT)
+        expect_equal("the directory of the running primary is emptied", servers, files)
+
+
+def full_disk(home: Path, chance: random.Random) -> None:
+    """A standby's disk fills in the middle of an apply. Needs root."""
+    if LIBC.unshare(CLONE_NEWNS):
+        raise RuntimeError("mounts of its own are refused; run it as root")
+    output("mount", "--make-rprivate", "/")
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    small = servers[2]
+    small.options.append("--candidate=never")
+    small.data.mkdir()
+    output("mount", "-t", "tmpfs", "-o", "size=10m", "none", str(small.data))
+    try:
+        with Cluster(servers) as cluster:
+            cluster.start(LIMIT)
+            primary = primary_of(servers)
+            (primary.data / "large").write_bytes(chance.randbytes(20 * MIB))
+            files = work_on(primary, chance)
+            wait(lambda: small.status()["lastError"], "the standby to report its disk", LIMIT)
+            command.expect("a full disk", small.status()["lastError"], "No space left on device")
+            output("mount", "-o", "remount,size=100m", str(small.data))
+            expect_equal("it has room again", servers, files)
+            command.expect("set aside by it", str(small.set_aside()), "[]")
+    finally:
+        output("umount", "--lazy", str(small.data))
+
+
+def report(what: str, servers: list[Server]) -> None:
+    """Prints what a small write, an idle node and a failover cost."""
+    primary = primary_of(servers)
+    times = []
+    with contextlib.closing(sqlite3.connect(primary.data / "0.db", isolation_level=None)) as db:
+        for _ in range(400):
+            start = time.monotonic()
+            db.execute("INSERT INTO t VALUES(randomblob(100))")
+            primary.confirm()
+            times.append(time.monotonic() - start)
+    time.sleep(8)  # threads without work end
+    threads = len(os.listdir(f"/proc/{primary.process.pid}/task"))
+    memory = primary.memory()
+    start = time.monotonic()
+    primary.kill()
+    primary_of(servers)
+    print(f"  {what}: confirmed write, p50 {statistics.median(times[200:]) * 1000:.1f} ms; idle primary {memory:.0f}"
+          f" MiB, {threads} threads; failover {time.monotonic() - start:.1f} s", flush=True)
+    primary.start()
+    Cluster(servers).await_ready(limit=10 * LIMIT)
+
+
+def create_database(path: Path, mebibytes: int = 0) -> None:
+    """One table in WAL mode."""
+    with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as db:
+        db.executescript("PRAGMA synchronous=OFF; PRAGMA journal_mode=WAL; CREATE TABLE t(data)")
+        for _ in range(mebibytes):
+            db.execute("INSERT INTO t VALUES(randomblob(?))", (MIB,))
+
+
+def await_copies(what: str, servers: list[Server], start: float) -> None:
+    """Waits until all servers have the primary's files."""
+    wait(lambda: primary_of(servers).barrier(60), what, 10 * LIMIT)
+    peak = max(server.memory("VmHWM") for server in servers)
+    print(f"  {what}: on all servers after {time.monotonic() - start:.0f} s; at most {peak:.0f} MiB", flush=True)
+
+
+def many_files(home: Path, _chance: random.Random) -> None:
+    """Compares one database with 200 databases and 100,000 files."""
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        create_database(primary_of(servers).data / "0.db")
+        report("one database", servers)
+        root, start = primary_of(servers).data, time.monotonic()
+        for number in range(1, 200):
+            create_database(root / f"{number}.db")
+        for number in range(100_000):
+            (root / str(number // 500)).mkdir(exist_ok=True)
+            (root / str(number // 500) / str(number)).write_text(str(number), encoding="utf-8")
+        await_copies("200 databases and 100,000 files", servers, start)
+        report("with those", servers)
+        expect_equal("afterwards", servers, listing(primary_of(servers).data))
+
+
+def large_files(home: Path, chance: random.Random) -> None:
+    """A database above 1 GiB, and an upload of that size, with the default heap."""
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        primary, start = primary_of(servers), time.monotonic()
+        create_database(primary.data / "0.db", 1100)
+        await_copies("a database of 1,100 MiB", servers, start)
+        start = time.monotonic()
+        with open(primary.data / "upload", "wb") as upload:
+            for _ in range(1024):
+                upload.write(chance.randbytes(MIB))
+        await_copies("an upload of 1 GiB", servers, start)
+        command.expect("the primary all along", str(primary.is_primary()), "True")
+        for server in servers:
+            output("diff", "--recursive", "--brief", str(primary.data), str(server.data))
+        print("  the files are equal", flush=True)
+
+
+SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
+    "membership": membership, "restarts": restarts, "full-disk": full_disk, "many-files": many_files,
+    "large-files": large_files}
+
+
+def main() -> None:
+    """scripts/check directory."""
+    parser = command.parser("check directory", """\
+Operates clusters with --data-dir on loopback. After each step the directories must equal what the primary's held.
+Exit code 0: they did.""")
+    parser.add_argument("names", nargs="*", metavar="SCENARIO", help=f"all if none is named: {', '.join(SCENARIOS)}")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30), help="chooses the writes")
+    chosen = parser.parse_args()
+    names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)
+    with command.folder(chosen.dir, "check") as home:
+        for name in names:
+            print(f"{name}, seed {chosen.seed}", flush=True)
+            SCENARIOS[name](Path(home, name), random.Random(chosen.seed))
