@@ -166,6 +166,11 @@ class Campaign:
             if not (differences := self._differences()):
                 break
         problems += differences
+        self._inspect(acknowledged)
+        problems += failures(self.nodes)
+
+    def _inspect(self, acknowledged: list[Write]) -> None:
+        """Judges the files of each server."""
         starts = sum(machine.said().count("application started") for machine in self.machines)
         for machine in self.machines:
             with contextlib.closing(contents.connect(machine.db)) as db:
@@ -176,8 +181,7 @@ class Campaign:
             reasons = [entry["reason"] for entry in machine.conflicts()]
             self.result.rolled_back = max(self.result.rolled_back, reasons.count("ROLLED_BACK"))
             found += [f"the conflict log has the reason {reason}" for reason in set(reasons) - {"ROLLED_BACK"}]
-            problems += [f"{machine.name}: {line}" for line in found]
-        problems += failures(self.nodes)
+            self.result.problems += [f"{machine.name}: {line}" for line in found]
 
     def _differences(self) -> list[str]:
         if unsettled := single_writer.settle(list(self.machines), LIMIT):

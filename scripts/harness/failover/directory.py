@@ -1,7 +1,6 @@
 """The failovers of an application whose whole directory replicates."""
 import contextlib
 import hashlib
-import itertools
 import os
 import shlex
 import sqlite3
@@ -10,8 +9,7 @@ from pathlib import Path
 
 from .. import power
 from ..cluster import introduce
-from ..program import failures
-from .campaign import COMPARISONS, LIMIT, Campaign
+from .campaign import LIMIT, Campaign
 from .judge import Write
 from .recipes import Recipe
 from .server import APPLICATION_PORTS, PROXY_PORT, Machine
@@ -101,6 +99,7 @@ class DirectoryCampaign(Campaign):
         for machine in self._servers:
             machine.options += [f"--exec-before={before}", f"--exec={command}", f"--proxy=127.0.0.1:{PROXY_PORT}",
                                 f"--proxy-to=127.0.0.1:{APPLICATION_PORTS[0]}", f"--proxy-hold={LIMIT}s"]
+            machine.variables["PYTHONDONTWRITEBYTECODE"] = ""
             machine.disk = power.Disk(machine.home, preloaded)
         for node in self.nodes:
             node.variables["MARMOT_CLUSTER_SECRET"] = secret
@@ -108,20 +107,11 @@ class DirectoryCampaign(Campaign):
     def _prepare(self) -> None:
         self._recipe.prepare(Entrance(self.machines[0], PROXY_PORT))
 
-    def _judge(self, acknowledged: list[Write]) -> None:
-        problems = self.result.problems
-        entrances = [Entrance(machine, PROXY_PORT) for machine in self.machines]
-        for write, entrance in zip(acknowledged, itertools.cycle(entrances)):
-            problems += self.workload.ask(entrance, write)
-        for _ in range(COMPARISONS):  # the application still writes now and then
-            if not (differences := self._differences()):
-                break
-        problems += differences
+    def _inspect(self, acknowledged: list[Write]) -> None:
         self.machines[0].tell("verify")
         for machine in self._servers:
-            problems += [f"{machine.name}: {line}" for line in self._recipe.inspect(machine.data)]
+            self.result.problems += [f"{machine.name}: {line}" for line in self._recipe.inspect(machine.data)]
             self.result.rolled_back += machine.set_aside()
-        problems += failures(self.nodes)
 
     def _differences(self) -> list[str]:
         self._await(lambda: all(machine.barrier(5) for machine in self.machines), "every server to catch up", 0.3)

@@ -6,7 +6,6 @@ import statistics
 import sys
 import tempfile
 from pathlib import Path
-from typing import Mapping
 
 from .. import command, network
 from ..migrating.single_writer import print_problems
@@ -72,7 +71,7 @@ def main() -> None:
     chosen = parser.parse_args()
     if chosen.failovers < 1:
         parser.error("--failovers must be at least 1")
-    workloads: Mapping[str, Workload] = RECIPES if chosen.data_dir else WORKLOADS
+    workloads: dict[str, Workload] = {**RECIPES} if chosen.data_dir else WORKLOADS
     campaign = DirectoryCampaign if chosen.data_dir else Campaign
     names, packages = list(dict.fromkeys(chosen.app or workloads)), chosen.packages.resolve()
     if unknown := set(names) - set(workloads):

@@ -4,34 +4,49 @@ import base64
 import json
 import os
 import subprocess
+import urllib.parse
 from pathlib import Path
 from typing import Iterator
 
 from .. import pins
 from ..compatibility.client import Refused
 from ..compatibility.driver import COMMAND_LIMIT, PASSWORD
-from ..tools import conda_program, output
+from ..migrating.tools import POCKETBASE
+from ..tools import conda_program, installed, output
 from .judge import Write
 from .server import APPLICATION_PORTS, PROXY_PORT
 from .workload import USERS, Entrance, Workload
 
+PORT = APPLICATION_PORTS[0]
+JSON = {"Content-Type": "application/json"}
+MULTIPART = {"Content-Type": "multipart/form-data; boundary=next"}
 GITEA_CONFIGURATION = """\
 I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
 WORK_PATH = {data}
 [database]
 DB_TYPE = sqlite3
-SQLITE_TIMEOUT = 20000
-[server]
-HTTP_ADDR = 127.0.0.1
-HTTP_PORT = {port}
-DOMAIN = 127.0.0.1
-DISABLE_SSH = true
-OFFLINE_MODE = true
 [security]
 INSTALL_LOCK = true
 [cron.update_checker]
 ENABLED = false
+[server]
+HTTP_ADDR = 127.0.0.1
+HTTP_PORT = {port}
+DISABLE_SSH = true
 """
+
+
+def upload(name: str) -> str:
+    """The content of the file that belongs to a write."""
+    return f"{name}\n" * 10_000
+
+
+def form(fields: dict[str, str], file_field: str, name: str) -> str:
+    """The body of a MULTIPART request with that file."""
+    parts = [(f'name="{field}"', value) for field, value in fields.items()]
+    parts.append((f'name="{file_field}"; filename="upload.txt"', upload(name)))
+    return "".join(f"--next\r\nContent-Disposition: form-data; {head}\r\n\r\n{value}\r\n"
+                   for head, value in parts) + "--next--\r\n"
 
 
 class Recipe(Workload):
@@ -45,6 +60,16 @@ class Recipe(Workload):
 
     def prepare(self, entrance: Entrance) -> None:
         """Creates what the writes need, through the running cluster."""
+
+    @abc.abstractmethod
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        """Whether the application shows a write as it has acknowledged it; or raises `Refused`."""
+
+    def ask(self, entrance: Entrance, write: Write) -> list[str]:
+        try:
+            return [] if self.has(entrance, write) else [f"{write.name}, acknowledged as {write.key}, differs"]
+        except Refused as e:
+            return [f"{write.name}, acknowledged as {write.key}, is lost: {e}"]
 
     def inspect(self, _directory: Path) -> list[str]:
         """What is wrong with the files of one server."""
@@ -67,7 +92,7 @@ class Ntfy(Recipe):
     def commands(self, data: Path, home: Path) -> tuple[str, str]:
         hashed = output(self.program, "user", "hash", input=f"{PASSWORD}\n{PASSWORD}\n".encode()).split()[-1]
         settings = {
-            "base-url": f"http://127.0.0.1:{PROXY_PORT}", "listen-http": f"127.0.0.1:{APPLICATION_PORTS[0]}",
+            "base-url": f"http://127.0.0.1:{PROXY_PORT}", "listen-http": f"127.0.0.1:{PORT}",
             "cache-file": f"{data}/cache.db", "auth-file": f"{data}/user.db",
             "attachment-cache-dir": f"{data}/attachments",
             "auth-users": [f"admin:{hashed}:admin"], "auth-tokens": [f"admin:{self.TOKEN}"],
@@ -77,28 +102,19 @@ class Ntfy(Recipe):
         (home / "server.yml").write_text(json.dumps(settings), encoding="utf-8")
         return "", f"{self.program} serve --config {home}/server.yml"
 
-    @staticmethod
-    def _attachment(name: str) -> str:
-        return f"{name}\n" * 10_000
-
     def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
-        reply = entrance.send(f"PUT /{name}", 200, {**self.headers, "Filename": "upload.txt"}, self._attachment(name))
+        reply = entrance.send(f"PUT /{name}", 200, {**self.headers, "Filename": "upload.txt"}, upload(name))
         yield Write(name, json.loads(reply[1])["attachment"]["url"].rpartition("/")[2], user)
         entrance.send("PUT /v1/users/access", 200, self.headers,
                       json.dumps({"username": "*", "topic": name, "permission": "deny"}))
-        yield Write(name, "", user)
+        yield Write(name, "private", user)
 
-    def ask(self, entrance: Entrance, write: Write) -> list[str]:
-        try:
-            if not write.key:
-                entrance.send(f"GET /{write.name}/json?poll=1", 403, {})
-            elif write.key not in entrance.send(f"GET /{write.name}/json?poll=1", 200, self.headers)[1]:
-                return [f"the message {write.name} is lost"]
-            elif entrance.send(f"GET /file/{write.key}", 200, {})[1] != self._attachment(write.name):
-                return [f"the attachment of {write.name} differs"]
-        except Refused as e:
-            return [f"the {'upload' if write.key else 'access rule'} {write.name} is lost: {e}"]
-        return []
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        poll = f"GET /{write.name}/json?poll=1"
+        if write.key == "private":
+            return "forbidden" in entrance.send(poll, 403, {})[1]
+        return (write.key in entrance.send(poll, 200, self.headers)[1]
+                and entrance.send(f"GET /file/{write.key}", 200, {})[1] == upload(write.name))
 
 
 class GiteaPushes(Recipe):
@@ -115,8 +131,7 @@ class GiteaPushes(Recipe):
 
     def commands(self, data: Path, home: Path) -> tuple[str, str]:
         self.home = home
-        (home / "app.ini").write_text(GITEA_CONFIGURATION.format(data=data, port=APPLICATION_PORTS[0]),
-                                      encoding="utf-8")
+        (home / "app.ini").write_text(GITEA_CONFIGURATION.format(data=data, port=PORT), encoding="utf-8")
         gitea = f"HOME={home} {self.program} --config {home}/app.ini"
         return (f"test -e {data}/installed || {{ {gitea} migrate && {gitea} admin user create --username=ann"
                 f" --password={PASSWORD} --email=ann@example.org --must-change-password=false"
@@ -150,17 +165,12 @@ class GiteaPushes(Recipe):
             raise Refused("git push", 0, str(e)) from e
         yield Write(name, self._git(user, "rev-parse", "HEAD"), user)
 
-    def ask(self, entrance: Entrance, write: Write) -> list[str]:
-        try:
-            if write.key.startswith("#"):
-                wanted = write.name
-                found = entrance.json(f"GET {self.REPOSITORY}/issues/{write.key[1:]}", 200, self.token)["title"]
-            else:
-                wanted = write.key
-                found = entrance.json(f"GET {self.REPOSITORY}/branches/{write.name}", 200, self.token)["commit"]["id"]
-        except Refused as e:
-            return [f"{write.name} was acknowledged as {write.key} and is lost: {e}"]
-        return [] if found == wanted else [f"{write.name} was acknowledged as {write.key}, which is {found}"]
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        if write.key.startswith("#"):
+            issue = entrance.json(f"GET {self.REPOSITORY}/issues/{write.key[1:]}", 200, self.token)
+            return bool(issue["title"] == write.name)
+        branch = entrance.json(f"GET {self.REPOSITORY}/branches/{write.name}", 200, self.token)
+        return bool(branch["commit"]["id"] == write.key)
 
     def inspect(self, directory: Path) -> list[str]:
         try:
@@ -170,4 +180,154 @@ class GiteaPushes(Recipe):
         return []
 
 
-RECIPES: dict[str, Recipe] = {each.name: each for each in (Ntfy(), GiteaPushes())}
+class PythonRecipe(Recipe):
+    """An application from PyPI."""
+
+    pinned: tuple[str, ...]
+
+    def __init__(self) -> None:
+        self.programs = ""
+
+    def install(self, packages: Path) -> None:
+        self.programs = installed(*self.pinned)
+
+
+class Synapse(PythonRecipe):
+    """Each write registers a user, who uploads a file with the new login."""
+
+    name, pinned = "synapse", pins.SYNAPSE
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        (home / "key").write_text("ed25519 a_test " + "A" * 43, encoding="utf-8")
+        (home / "synapse.yaml").write_text(json.dumps({
+            "server_name": "localhost", "report_stats": False, "trusted_key_servers": [], "macaroon_secret_key": "test",
+            "signing_key_path": f"{home}/key", "media_store_path": f"{data}/media",
+            "database": {"name": "sqlite3", "args": {"database": f"{data}/homeserver.db"}},
+            "listeners": [{"port": PORT, "type": "http", "bind_addresses": ["127.0.0.1"],
+                           "resources": [{"names": ["client"]}]}],
+            "enable_registration": True, "enable_registration_without_verification": True, "bcrypt_rounds": 4,
+            "rc_registration": {"per_second": 1000, "burst_count": 1000}}), encoding="utf-8")
+        return "", f"{self.programs}/python -m synapse.app.homeserver -c {home}/synapse.yaml"
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        body = json.dumps({"username": name, "password": PASSWORD, "auth": {"type": "m.login.dummy"}})
+        token = json.loads(entrance.send("POST /_matrix/client/v3/register", 200, JSON, body)[1])["access_token"]
+        yield Write(name, "login", user, token)
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "text/plain"}
+        media = json.loads(entrance.send("POST /_matrix/media/v3/upload", 200, headers, upload(name))[1])
+        yield Write(name, media["content_uri"].removeprefix("mxc://"), user, token)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        headers = {"Authorization": f"Bearer {write.secret}"}
+        if write.key == "login":
+            return f"@{write.name}:" in entrance.send("GET /_matrix/client/v3/account/whoami", 200, headers)[1]
+        _, text = entrance.send(f"GET /_matrix/client/v1/media/download/{write.key}", 200, headers)
+        return text == upload(write.name)
+
+
+class Prefect(PythonRecipe):
+    """Each write creates a flow."""
+
+    name, pinned = "prefect", pins.PREFECT
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        return "", (f"PREFECT_HOME={data} PREFECT_SERVER_ANALYTICS_ENABLED=false DO_NOT_TRACK=1"
+                    f" PREFECT_SERVER_UI_ENABLED=false {self.programs}/prefect server start --port {PORT}")
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        yield Write(name, entrance.json("POST /api/flows/", 201, "", {"name": name})["id"], user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        return bool(entrance.json(f"GET /api/flows/{write.key}", 200, "")["name"] == write.name)
+
+
+class Chroma(PythonRecipe):
+    """Each write adds 100 vectors. After 1,000, Chroma moves them from its database to index files."""
+
+    name, pinned = "chroma", pins.CHROMA
+    COLLECTIONS = "/api/v2/tenants/default_tenant/databases/default_database/collections"
+    collection = ""
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        return "", f"ANONYMIZED_TELEMETRY=False {self.programs}/chroma run --host=127.0.0.1 --port={PORT} --path={data}"
+
+    def prepare(self, entrance: Entrance) -> None:
+        created = entrance.json(f"POST {self.COLLECTIONS}", 200, "", {"name": "burrow"})
+        self.collection = f"{self.COLLECTIONS}/{created['id']}"
+
+    @staticmethod
+    def _vectors(name: str) -> dict[str, list[float]]:
+        return {f"{name}.{n}": [n, sum(name.encode())] for n in range(100)}
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        vectors = self._vectors(name)
+        entrance.json(f"POST {self.collection}/add", 201, "", {"ids": [*vectors], "embeddings": [*vectors.values()]})
+        yield Write(name, "vectors", user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        vectors = self._vectors(write.name)
+        found = entrance.json(f"POST {self.collection}/get", 200, "", {"ids": [*vectors], "include": ["embeddings"]})
+        return dict(zip(found["ids"], found["embeddings"])) == vectors
+
+
+class Trac(PythonRecipe):
+    """Each write opens a ticket and attaches a file."""
+
+    name, pinned = "trac", pins.TRAC
+    COOKIE = {"Cookie": "trac_form_token=token"}
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        admin = f"{self.programs}/trac-admin {data}/trac"
+        return (f"test -e {data}/trac || {admin} initenv burrow sqlite:db/trac.db &&"
+                f" {admin} permission add anonymous TICKET_CREATE TICKET_APPEND; test -e {data}/trac/VERSION",
+                f"{self.programs}/tracd --single-env --hostname=127.0.0.1 --port={PORT} {data}/trac")
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        headers = {**self.COOKIE, "Content-Type": "application/x-www-form-urlencoded"}
+        fields = {"__FORM_TOKEN": "token", "field_summary": name, "field_reporter": user, "submit": "1"}
+        place, _ = entrance.send("POST /newticket", 303, headers, urllib.parse.urlencode(fields))
+        ticket = place.rpartition("/")[2].partition("#")[0]
+        yield Write(name, f"/ticket/{ticket}?format=csv", user)
+        entrance.send(f"POST /attachment/ticket/{ticket}/", 303, {**self.COOKIE, **MULTIPART},
+                      form({"__FORM_TOKEN": "token", "action": "new", "author": user}, "attachment", name))
+        yield Write(name, f"/raw-attachment/ticket/{ticket}/upload.txt", user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        text = entrance.send(f"GET {write.key}", 200, {})[1]
+        return text == upload(write.name) if write.key.endswith(".txt") else f",{write.name}," in text
+
+
+class PocketBase(Recipe):
+    """Each write is a record with a file. Its log database replicates too."""
+
+    name = "pocketbase"
+    ADMIN = "admin@example.org"
+
+    def __init__(self) -> None:
+        self.program = ""
+
+    def install(self, packages: Path) -> None:
+        POCKETBASE.prepare(str(packages))
+        self.program = POCKETBASE.brings.format(packages=packages)
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        program = f"{self.program} --dir={data}/pb_data"
+        return f"{program} superuser upsert {self.ADMIN} {PASSWORD}", f"{program} serve --http=127.0.0.1:{PORT}"
+
+    def prepare(self, entrance: Entrance) -> None:
+        login = entrance.json("POST /api/collections/_superusers/auth-with-password", 200, "",
+                              {"identity": self.ADMIN, "password": PASSWORD})
+        entrance.send("POST /api/collections", 200, {**JSON, "Authorization": login["token"]}, json.dumps(
+            {"name": "notes", "createRule": "", "viewRule": "", "fields": [{"name": "file", "type": "file"}]}))
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        reply = entrance.send("POST /api/collections/notes/records", 200, MULTIPART, form({}, "file", name))[1]
+        record = json.loads(reply)
+        yield Write(name, f"{record['id']}/{record['file']}", user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        return entrance.send(f"GET /api/files/notes/{write.key}", 200, {})[1] == upload(write.name)
+
+
+RECIPES: dict[str, Recipe] = {
+    each.name: each for each in (Ntfy(), GiteaPushes(), Synapse(), Prefect(), Chroma(), Trac(), PocketBase())}

@@ -65,10 +65,6 @@ final class CutSender {
     return cut.getId();
   }
 
-  boolean awaitsShards() {
-    return !unsent.isEmpty() || !inFlight.isEmpty();
-  }
-
   /** Repeats what has failed: a second copy of a piece or of the record has no effect. */
   void step() throws IOException {
     inFlight.entrySet().removeIf(one -> isOver(one.getKey(), one.getValue()));

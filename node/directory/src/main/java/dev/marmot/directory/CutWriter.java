@@ -45,14 +45,13 @@ final class CutWriter implements Closeable {
             .build());
     manifest.capture(id, number, hash);
     if (pieces.bytes() > MOST_BYTES) {
-      throw tooLarge("what has changed at once");
+      throw new IOException(tooLarge("what has changed at once"));
     }
   }
 
-  static IOException tooLarge(String what) {
-    return new IOException(
-        "%s exceeds the limit of %d GiB; add large files to --exclude, or keep them elsewhere"
-            .formatted(what, MOST_BYTES >> 30));
+  static String tooLarge(String what) {
+    return "%s exceeds the limit of %d GiB; add large files to --exclude, or keep them elsewhere"
+        .formatted(what, MOST_BYTES >> 30);
   }
 
   void checkPaths() throws IOException {

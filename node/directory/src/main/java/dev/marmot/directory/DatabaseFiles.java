@@ -11,9 +11,9 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
@@ -32,6 +32,8 @@ final class DatabaseFiles {
   private static final Logger log = LoggerFactory.getLogger(DatabaseFiles.class);
   private static final byte[] MAGIC = "SQLite format 3\0".getBytes(StandardCharsets.US_ASCII);
   private static final long JOURNAL_MAGIC = 0xd9d505f920a163d7L;
+  private static final Pattern NAMED_AS_DATABASE =
+      Pattern.compile("(?is).*\\.(db|sqlite3?|mdb|bolt|duckdb)");
   private static final int HEADER_BYTES = 20;
   private static final int LONGEST_PATH = 4096;
 
@@ -43,7 +45,7 @@ final class DatabaseFiles {
       ByteBuffer bytes = FileBlocks.read(file, 0, HEADER_BYTES);
       int stored = Short.toUnsignedInt(bytes.getShort(16));
       int size = stored == 1 ? 1 << 16 : stored;
-      return Arrays.equals(bytes.array(), 0, MAGIC.length, MAGIC, 0, MAGIC.length)
+      return bytes.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
               && size >= 512
               && Integer.bitCount(size) == 1
           ? Optional.of(new Header(size, bytes.get(19) == 2))
@@ -59,6 +61,19 @@ final class DatabaseFiles {
       return Header.read(file).isPresent();
     } catch (NoSuchFileException | AccessDeniedException e) {
       return false; // reading it as any other file reports that
+    }
+  }
+
+  /** Notes a file that has the name of a database, but no commits that Marmot could see. */
+  static void checkEngine(FileTree tree, String path) throws IOException {
+    if (NAMED_AS_DATABASE.matcher(path).matches()
+        && hasBytes(tree, path)
+        && !isDatabase(tree, path)) {
+      tree.uncopied(
+          path,
+          "it is encrypted or no SQLite database, so a copy made during a write may be inconsistent; add it to --exclude if the application can rebuild it");
+    } else {
+      tree.copied(path);
     }
   }
 

@@ -109,7 +109,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         DirectoryCalls.BLOCKS.by(request -> ask(() -> BlockFetcher.give(tree, request))),
         DirectoryCalls.MANIFEST.by(
             request -> ask(() -> Objects.requireNonNull(export).give(request))),
-        DirectoryCalls.VERIFY.by(request -> ask(this::beginVerification).thenCompose(run -> run)));
+        DirectoryCalls.VERIFY.by(
+            request -> ask(this::beginVerification).thenCompose(Verification::result)));
   }
 
   private <T> CompletableFuture<T> ask(Request<T> request) {
@@ -262,13 +263,13 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     return ask(() -> Objects.requireNonNull(roles).keepOwnFiles());
   }
 
-  private CompletableFuture<DirectoryCheck> beginVerification() {
+  private Verification beginVerification() {
     if (manifest.state().getCuts() == 0 || view.fault().isPresent()) {
       throw new IllegalStateException(view.problem().orElse("it has no files yet"));
     } else if (verification == null) {
       verification = new Verification();
     }
-    return verification.result();
+    return verification;
   }
 
   /** Has a node read all its files again, and compare them with its manifest. */

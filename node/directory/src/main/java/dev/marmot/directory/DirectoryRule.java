@@ -11,5 +11,7 @@ public enum DirectoryRule {
   /** A former primary compares its files with the manifest. */
   AUDIT_AFTER_SERVING,
   /** A new primary writes all cuts to its files before it serves. */
-  RESTORE_BEFORE_SERVING
+  RESTORE_BEFORE_SERVING,
+  /** The primary keeps the entries that no standby has in its files. */
+  COMPACT_BEHIND_A_STANDBY
 }

@@ -61,7 +61,7 @@ record FileStat(
 
   /** Changes when the path does; that of a directory does not follow its children. */
   long stamp() {
-    var hash = Hashing.xxh3_64().hashStream().putInt(type.ordinal()).putInt(mode).putLong(inode);
+    var hash = Hashing.xxh3_64().hashStream().putString(type.name()).putInt(mode).putLong(inode);
     if (type != Type.DIRECTORY) {
       hash.putLong(length).putLong(modified).putLong(changed);
     }

@@ -146,6 +146,18 @@ final class FileTree {
     uncopied.put(path, why);
   }
 
+  SortedMap<String, String> uncopied() {
+    return uncopied;
+  }
+
+  void checkLink(String path) throws IOException {
+    if (resolve(path).resolveSibling(target(path)).normalize().startsWith(root)) {
+      copied(path);
+    } else {
+      uncopied(path, "it is a link out of the directory, and only the link replicates");
+    }
+  }
+
   void unreadable(String path) {
     uncopied(path, "Marmot may not read it; change its owner, or add it to --exclude");
   }
@@ -161,7 +173,7 @@ final class FileTree {
 
   Stream<String> warnings() {
     return uncopied.entrySet().stream()
-        .map(one -> "a failover would lose %s: %s".formatted(one.getKey(), one.getValue()));
+        .map(one -> "%s is not safe in a failover: %s".formatted(one.getKey(), one.getValue()));
   }
 
   /** Makes a file's content, or a directory's names, survive a power loss. */

@@ -1,10 +1,14 @@
 package dev.marmot.directory;
 
+import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
@@ -17,6 +21,7 @@ final class LogRetention {
   private final Map<LogId, Skip> skips = new ConcurrentHashMap<>();
   private long releaseAt;
   private long released = -1;
+  private Optional<DirectoryState> restored = Optional.empty();
 
   private record Skip(Floor floor, CompletableFuture<Floor> allowed) {}
 
@@ -39,31 +44,76 @@ final class LogRetention {
         .reduce(-1, Math::max);
   }
 
-  /** Whether a log waits for {@link #step} to go on. */
+  /** Whether a log waits for {@link #allowSkips} to go on. */
   boolean isAwaited() {
     return !skips.isEmpty();
   }
 
-  /** Call only while the manifest may be committed. */
-  void step(ReplicaParts parts) {
-    Manifest manifest = parts.manifest();
-    DirectoryState state = manifest.state();
+  /** Call only while the manifest may be committed, as the following methods. */
+  void allowSkips(Manifest manifest) {
     skips.forEach(
         (log, skip) -> {
-          if (skip.floor().position() <= state.getPosition()) {
+          if (skip.floor().position() <= manifest.state().getPosition()) {
             manifest.sync();
             skips.remove(log, skip);
             skip.allowed().complete(skip.floor());
           }
         });
-    if (parts.now() < releaseAt || state.getPosition() == released) {
+  }
+
+  /** Call when a standby's files are those of its manifest. */
+  void releaseRestored(ReplicaParts parts) {
+    DirectoryState own = parts.manifest().state();
+    if (isDue(parts)) {
+      release(parts, own);
+      restored = Optional.of(own);
+    }
+  }
+
+  /** The last state that this node's files have had whole as a standby's. */
+  Optional<DirectoryState> restored() {
+    return restored;
+  }
+
+  /**
+   * The primary's files are no copy of any state: they are not synced, and the application
+   * overwrites them. So it follows the standby that is farthest. If its only standby is away, a
+   * witness keeps the entries.
+   */
+  void releaseAsPrimary(ReplicaParts parts, Survey standbys) {
+    restored = Optional.empty();
+    if (!isDue(parts)) {
       return;
     }
+    DirectoryState own = parts.manifest().state();
+    Collection<DirectoryReport> reports = standbys.reports().values();
+    boolean alone = reports.isEmpty() && parts.host().otherServers().size() <= 1;
+    if (alone || !parts.options().follows(DirectoryRule.COMPACT_BEHIND_A_STANDBY)) {
+      release(parts, own);
+      return;
+    }
+    reports.stream()
+        .filter(DirectoryReport::hasRestored)
+        .map(DirectoryReport::getRestored)
+        .max(Comparator.comparingLong(DirectoryState::getPosition))
+        .map(state -> state.getPosition() < own.getPosition() ? state : own)
+        .ifPresent(state -> release(parts, state));
+  }
+
+  private boolean isDue(ReplicaParts parts) {
+    long position = parts.manifest().state().getPosition();
+    if (parts.now() < releaseAt || position == released) {
+      return false;
+    }
     releaseAt = parts.now() + EVERY_MILLIS;
-    OrderedLogs logs = parts.host().logs();
-    if (!manifest.needsLogs() && needed(logs) <= state.getPosition()) {
-      manifest.sync();
+    return needed(parts.host().logs()) <= position;
+  }
+
+  private void release(ReplicaParts parts, DirectoryState state) {
+    if (state.getPosition() > released) {
+      parts.manifest().sync();
       released = state.getPosition();
+      OrderedLogs logs = parts.host().logs();
       raise(logs, LogId.ORDER, released + 1);
       state.getShardStartsMap().forEach((shard, start) -> raise(logs, new LogId(shard), start));
     }

@@ -224,10 +224,6 @@ final class Manifest implements AutoCloseable {
     return exists("entry WHERE status > 2") || exists("missing WHERE log < 0");
   }
 
-  boolean needsLogs() {
-    return exists("missing WHERE log >= 0");
-  }
-
   private boolean exists(String rows) {
     return sql.number("SELECT EXISTS(SELECT 1 FROM " + rows + ")") == 1;
   }

@@ -5,7 +5,6 @@ import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -24,7 +23,8 @@ final class PathReader {
   /** After so many disturbed reads, a database is read under a reader's lock. */
   private static final int UNLOCKED_TRIES = 2;
 
-  private static final long LARGE_BYTES = 64 << 20;
+  /** From this size on, reading a database whole is worth a warning. */
+  static final long LARGE_BYTES = 64 << 20;
 
   private final FileTree tree;
   private final Manifest manifest;
@@ -169,9 +169,9 @@ final class PathReader {
         readMetadata();
         return true;
       } else if (stat.length() > CutWriter.MOST_BYTES) {
-        throw CutWriter.tooLarge(path);
+        throw new IOException(CutWriter.tooLarge(path));
       }
-      tree.copied(path);
+      DatabaseFiles.checkEngine(tree, path);
       boolean alone = !DatabaseFiles.hasSidecarPages(tree, path);
       boolean stamped =
           alone
@@ -196,12 +196,7 @@ final class PathReader {
     private void readMetadata() throws IOException {
       if (stat.type() == FileStat.Type.LINK) {
         entry.setKind(FileEntry.Kind.LINK).setTarget(tree.target(path));
-        Path target = tree.root().resolve(path).resolveSibling(entry.getTarget()).normalize();
-        if (target.startsWith(tree.root())) {
-          tree.copied(path);
-        } else {
-          tree.uncopied(path, "it is a link out of the directory, and only the link replicates");
-        }
+        tree.checkLink(path);
       } else {
         entry.setKind(FileEntry.Kind.DIRECTORY).setMode(stat.mode());
       }

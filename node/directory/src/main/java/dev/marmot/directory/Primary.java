@@ -36,6 +36,7 @@ final class Primary {
   private @Nullable CutWriter cut;
   private @Nullable CutSender sender;
   private boolean mayEmpty;
+  private boolean begun;
   private long cutAt;
   private long sweepAt;
   private String swept = FileTree.TOP;
@@ -84,11 +85,7 @@ final class Primary {
   }
 
   private boolean begin() throws IOException {
-    boolean wanted =
-        !waiting.isEmpty()
-            || !covered.isEmpty()
-            || capture.isVerifying()
-            || manifest.state().getCuts() == 0;
+    boolean wanted = !waiting.isEmpty() || !covered.isEmpty() || capture.isVerifying() || !begun;
     if (!wanted && parts.now() < cutAt) {
       return false;
     } else if (!wanted) {
@@ -125,7 +122,7 @@ final class Primary {
       return false;
     }
     cutAt = parts.now() + Math.max(GATHER_MILLIS, parts.now() - start);
-    if (open.isEmpty() && manifest.state().getCuts() > 0) {
+    if (open.isEmpty() && begun) {
       finish();
       return true;
     }
@@ -140,6 +137,14 @@ final class Primary {
     return true;
   }
 
+  /**
+   * Whether its first cut is accepted, which may be empty. From then on the order log says whose
+   * files are the newest, and no cut of an earlier process can follow.
+   */
+  boolean hasBegun() {
+    return begun;
+  }
+
   boolean isSending(Cut accepted) {
     return sender != null && sender.id() == accepted.getId();
   }
@@ -147,11 +152,6 @@ final class Primary {
   /** While it has, the manifest must not be committed. */
   boolean hasOpenCut() {
     return cut != null;
-  }
-
-  /** Whether the open cut can still be given up without a trace in the order log. */
-  boolean awaitsShards() {
-    return sender != null && sender.awaitsShards();
   }
 
   /** The order log has accepted the open cut, or it is empty. */
@@ -164,6 +164,7 @@ final class Primary {
     covered.forEach(confirmed -> confirmed.complete(position));
     covered.clear();
     mayEmpty = false;
+    begun = true;
     closeCut();
   }
 

@@ -32,6 +32,7 @@ final class Roles implements Closeable {
   private final Founding founding;
   private final ManifestImport download;
   private final LogRetention retention;
+  private final Survey standbys;
 
   private @Nullable Primary primary;
   private @Nullable CompletableFuture<LogPosition> startMark;
@@ -49,6 +50,7 @@ final class Roles implements Closeable {
     this.founding = new Founding(parts);
     this.download = new ManifestImport(parts);
     this.retention = retention;
+    this.standbys = new Survey(parts);
     manifest.interruptClaims();
     manifest.commit();
   }
@@ -60,16 +62,18 @@ final class Roles implements Closeable {
    */
   long step(boolean urgent) throws IOException {
     boolean more = follow();
-    if (primary != null && primary.awaitsShards() && retention.isAwaited()) {
-      discardOpenCut(); // its pieces may need this node's copy of that shard for a majority
+    if (primary != null && primary.hasOpenCut() && retention.isAwaited()) {
+      // The cut may need this node's copy of that log, which goes on only after a commit.
+      discardOpenCut();
       primary.startOver();
     }
-    if (primary == null || !primary.hasOpenCut()) {
-      retention.step(parts);
-    }
     if (primary == null) {
+      retention.allowSkips(manifest);
       parts.tree().checkRoot();
       more |= stepStandby(urgent);
+    } else if (!primary.hasOpenCut()) {
+      retention.allowSkips(manifest);
+      retention.releaseAsPrimary(parts, standbys);
     }
     long pause = primary == null ? STANDBY_MILLIS : primary.step();
     return more ? 0 : pause;
@@ -84,7 +88,8 @@ final class Roles implements Closeable {
       depose("it has fallen behind the Raft logs");
       boolean founded = isFounded();
       if (mayChangeManifest() && download.step(needed)) {
-        if (!founded || standby.keepsOwnFiles() || standby.isStranded()) {
+        standby.reconsider();
+        if (!founded) {
           standby.auditAll();
         }
         return true;
@@ -169,9 +174,12 @@ final class Roles implements Closeable {
               .orElseThrow(() -> new IOException("a Raft log is being opened again"));
       for (FileChange change : piece.getChangesList()) {
         manifest.apply(change, source);
-        standby.applied(cut, change.getEntry().getPath());
+        if (cut.getNode() == parts.options().self()) {
+          standby.suspect(change.getEntry().getPath()); // the file may have this cut already
+        }
       }
     }
+    standby.reconsider();
     manifest.state(next);
     if (next.getCuts() == 1) {
       standby.auditAll();
@@ -191,7 +199,12 @@ final class Roles implements Closeable {
     } else {
       founding.step();
     }
-    if (elected && caughtUp && !behind && isFitToServe()) {
+    if (isRestored()) {
+      retention.releaseRestored(parts);
+    }
+    // An unread entry may be a cut of this node's earlier process.
+    boolean readAll = manifest.state().getPosition() >= parts.host().logs().committed(LogId.ORDER);
+    if (elected && caughtUp && readAll && !behind && isFitToServe()) {
       serve();
     }
     return more;
@@ -263,7 +276,7 @@ final class Roles implements Closeable {
   }
 
   boolean isServing() {
-    return primary != null && isFounded();
+    return primary != null && primary.hasBegun();
   }
 
   /** Whether the files have followed the manifest. */
@@ -305,12 +318,15 @@ final class Roles implements Closeable {
   }
 
   DirectoryReport report() {
-    return isFounded()
-        ? DirectoryReport.newBuilder()
+    if (!isFounded()) {
+      return founding.report();
+    }
+    DirectoryReport.Builder report =
+        DirectoryReport.newBuilder()
             .setCuts(manifest.state().getCuts())
-            .setComplete(obstacle().isEmpty() && !standby.keepsOwnFiles())
-            .build()
-        : founding.report();
+            .setComplete(obstacle().isEmpty() && !standby.keepsOwnFiles());
+    retention.restored().ifPresent(report::setRestored);
+    return report.build();
   }
 
   /** Returns false unless this node waits for that decision. */

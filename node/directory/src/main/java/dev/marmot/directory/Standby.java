@@ -1,6 +1,5 @@
 package dev.marmot.directory;
 
-import dev.marmot.proto.v1.Cut;
 import dev.marmot.proto.v1.DirectoryState;
 import java.io.IOException;
 import java.util.List;
@@ -63,13 +62,14 @@ final class Standby {
     return audited;
   }
 
-  /** The files may have a cut of this node's earlier process already. */
-  void applied(Cut cut, String path) {
-    if (cut.getNode() == parts.options().self()) {
-      suspects.add(path);
-    } else {
-      fallback = Fallback.UNKNOWN;
-    }
+  /** Has a path compared with the manifest before it is written. */
+  void suspect(String path) {
+    suspects.add(path);
+  }
+
+  /** The manifest has changed, so what was decided about the files no longer holds. */
+  void reconsider() {
+    fallback = Fallback.UNKNOWN;
   }
 
   /**

@@ -93,7 +93,7 @@ record WalFile(FileChannel file, int pageSize) {
 
   private static long checksum(
       long start, ByteBuffer bytes, ByteOrder order, int from, int length) {
-    ByteBuffer words = ByteBuffer.wrap(bytes.array()).order(order);
+    ByteBuffer words = bytes.duplicate().order(order);
     int first = (int) (start >>> Integer.SIZE);
     int second = (int) start;
     for (int i = from; i < from + length; i += 2 * Integer.BYTES) {

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.util.Arrays;
 import java.util.Optional;
 
 /**
@@ -43,9 +42,8 @@ record WalIndex(int commits, int frames, int pages, long salts, int checkpointed
   static Optional<WalIndex> read(FileChannel index) throws IOException {
     for (int i = 0; i < TRIES; i++) {
       ByteBuffer first = start(index);
-      byte[] bytes = first.array();
-      if (Arrays.equals(bytes, 0, HEADER_BYTES, bytes, HEADER_BYTES, 2 * HEADER_BYTES)
-          && Arrays.equals(bytes, start(index).array())) {
+      if (first.slice(0, HEADER_BYTES).equals(first.slice(HEADER_BYTES, HEADER_BYTES))
+          && first.equals(start(index))) {
         long salts = first.order(ByteOrder.BIG_ENDIAN).getLong(32);
         first.order(ByteOrder.nativeOrder());
         return first.get(12) == 0
@@ -61,6 +59,6 @@ record WalIndex(int commits, int frames, int pages, long salts, int checkpointed
 
   /** Both copies of the header, and the count of checkpointed frames. */
   private static ByteBuffer start(FileChannel index) throws IOException {
-    return FileBlocks.read(index, 0, 2 * HEADER_BYTES + Integer.BYTES);
+    return FileBlocks.read(index, 0, 2 * HEADER_BYTES + Integer.BYTES).rewind();
   }
 }

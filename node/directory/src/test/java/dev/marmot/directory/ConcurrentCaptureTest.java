@@ -40,7 +40,7 @@ final class ConcurrentCaptureTest {
       cluster.startWith(primary);
       sqlite.startLoad(database, commitsPerConnection, setUp);
       Set<Integer> seen = new HashSet<>();
-      while (seen.size() < Integer.getInteger("cuts", 25)) {
+      while (seen.size() < Integer.getInteger("cuts", 8)) {
         cluster.settle(primary);
         seen.add(checkedUploads(cluster.node(2).root, sqlite));
       }

@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -131,6 +132,28 @@ final class DirectoryReplicaTest {
     cluster.until(one::isServing);
     assertThat(one.root.resolve("a")).hasContent("new");
     assertThat(one.setAside()).containsExactly("a: old");
+  }
+
+  @Test
+  void cutOfAnEarlierProcess_isAppliedBeforeThePrimaryServesAgain() throws IOException {
+    write(one, "a", "first");
+    cluster.startWith(one);
+    cluster.settle(one);
+    Path late = write(one, "b", "in flight");
+    var unusedConfirmation = one.replica().flush();
+    var unusedPause = one.replica().step();
+    MemoryLogs.Proposal inFlight = cluster.logs.proposals.remove(0);
+    one.stop();
+    Files.delete(late);
+    one.start();
+    cluster.until(() -> one.view().caughtUp());
+
+    cluster.logs.proposals.add(0, inFlight);
+    cluster.until(one::isServing);
+    cluster.settle(one);
+
+    assertThat(List.of(late, two.root.resolve("b")))
+        .allSatisfy(b -> assertThat(b).hasContent("in flight"));
   }
 
   @Test
@@ -265,6 +288,31 @@ final class DirectoryReplicaTest {
             Listing.paths(two.root).stream().filter(Files::isRegularFile).map(two.root::relativize))
         .map(Path::toString)
         .containsExactly("a/cache/tmp/z", "cache/z", "own.log");
+  }
+
+  @Test
+  void unsafePaths_areNamedByDoctorAndStatus() throws IOException, InterruptedException {
+    write(one, "fine", "text");
+    write(one, "secret.db", "no SQLite header");
+    Files.createSymbolicLink(one.root.resolve("inside"), Path.of("fine"));
+    Files.createSymbolicLink(one.root.resolve("uploads"), Path.of("../elsewhere"));
+    assertThat(
+            new ProcessBuilder("bash", "-c", "echo > $'latin\\xe9'")
+                .directory(one.root.toFile())
+                .start()
+                .waitFor())
+        .isZero();
+    cluster.startWith(one);
+    cluster.pass(10_000);
+    cluster.settle(one);
+
+    Set<String> unsafe =
+        DirectoryDoctor.examine(one.root, new Exclusions(List.of())).problems().keySet();
+
+    assertThat(unsafe).containsExactly("latin\ufffd", "secret.db", "uploads");
+    assertThat(one.view().warnings())
+        .map(warning -> warning.split(" ", 2)[0])
+        .containsExactlyElementsOf(unsafe);
   }
 
   @Test

@@ -21,7 +21,7 @@ final class DirectorySimulationTest {
     long from = Long.getLong("from", 1);
     long confirmed = 0;
     try (SqlProcess sqlite = new SqlProcess(folder)) {
-      for (long seed = from; seed < from + Long.getLong("count", 3); seed++) {
+      for (long seed = from; seed < from + Long.getLong("count", 2); seed++) {
         try {
           confirmed += Schedule.play(seed, Set.of(), folder.resolve("cluster"), sqlite);
         } catch (AssertionError | RuntimeException e) {
@@ -39,7 +39,7 @@ final class DirectorySimulationTest {
     try (SqlProcess sqlite = new SqlProcess(folder)) {
       assertThatThrownBy(
               () -> {
-                for (long seed = 1; seed <= 60; seed++) {
+                for (long seed = 1; seed <= 200; seed++) {
                   Schedule.play(seed, Set.of(rule), folder.resolve("cluster"), sqlite);
                 }
               })

@@ -76,7 +76,7 @@ final class MemoryLogs implements OrderedLogs {
             .min(Comparator.comparing(Floor::index))
             .orElse(Floor.NONE);
     if (committed[log] + 1 >= start.index()) {
-      committed[log] = shared.logs.get(log).size() - 1;
+      committed[log] = shared.logs.get(log).size() - 1L;
       return;
     }
     CompletableFuture<Floor> skip =

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.proto.v1.DirectoryState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -45,6 +46,9 @@ final class Schedule {
   private static final class Run {
     final List<SortedMap<String, String>> states = new ArrayList<>();
     int survivor = Integer.MAX_VALUE;
+
+    /** Whether a standby has had all files since it began. */
+    boolean copied;
 
     Run(SortedMap<String, String> first) {
       states.add(first);
@@ -110,7 +114,14 @@ final class Schedule {
         node.start();
       }
     }
-    cluster.rounds(20);
+    cluster.rounds(50);
+    if (cluster.nodes.stream().noneMatch(TestCluster.Node::isCandidate)) {
+      assertThat(run.copied && planted.isEmpty()).as("needs the operator despite a copy").isFalse();
+      for (TestCluster.Node node : cluster.nodes) {
+        var unused = node.replica().keepOwnFiles();
+      }
+      cluster.rounds(50);
+    }
     cluster.until(() -> cluster.nodes.stream().anyMatch(TestCluster.Node::isCandidate));
     return cluster.nodes.stream().filter(TestCluster.Node::isCandidate).findFirst().orElseThrow();
   }
@@ -137,7 +148,12 @@ final class Schedule {
       IntStream.rangeClosed(0, MemoryLogs.SHARDS)
           .filter(log -> chance.nextInt(4) > 0)
           .forEach(node::catchUp);
+      DirectoryState before = node.view().state();
       var unused = node.replica().step();
+      DirectoryState after = node.view().state();
+      if (after.getTerm() == before.getTerm() && after.getCuts() > before.getCuts()) {
+        assertThat(after.getWriter()).as("the author of a cut").isEqualTo(after.getPrimary());
+      }
     } else {
       fault(node, what);
     }
@@ -180,13 +196,9 @@ final class Schedule {
   /** Runs the application where the newest term's primary serves. */
   private void supervise() throws IOException {
     if (running != null && !running.isServing()) {
-      assertThat(running.view().state().getWriter())
-          .as("the author of the cut that ended a primary")
-          .satisfiesAnyOf(
-              writer -> assertThat(writer).isEqualTo(Objects.requireNonNull(running).id),
-              writer ->
-                  assertThat(Objects.requireNonNull(running).view().fault().orElse(""))
-                      .contains("behind"));
+      assertThat(running.view().fault().orElse(""))
+          .as("why the primary has ended")
+          .contains("behind");
       stopApplication();
     }
     for (TestCluster.Node node : cluster.nodes) {
@@ -198,6 +210,11 @@ final class Schedule {
         running = node;
         node.applicationRuns = true;
       }
+      run.copied |=
+          running != null
+              && !node.equals(running)
+              && node.isCandidate()
+              && node.view().position() >= running.view().position();
     }
   }
 

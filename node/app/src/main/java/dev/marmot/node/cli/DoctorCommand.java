@@ -1,5 +1,7 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.directory.DirectoryDoctor;
+import dev.marmot.directory.Exclusions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
@@ -16,6 +18,7 @@ import dev.marmot.sqlite.doctor.Report;
 import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
@@ -46,9 +49,15 @@ final class DoctorCommand implements Callable<Integer> {
   @Mixin private DatabaseOption database = new DatabaseOption();
 
   @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "Check a whole directory instead.")
+  private @Nullable Path directory;
+
+  @Option(
       names = "--exclude",
       paramLabel = "PATTERN",
-      description = "Excluded tables, as for marmot run.")
+      description = "Excluded tables or paths, as for marmot run.")
   private List<String> excluded = List.of();
 
   @Option(names = "--quick", description = "Skip the integrity check, which reads every page.")
@@ -73,6 +82,9 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (directory != null) {
+      return examine(directory.toAbsolutePath().normalize());
+    }
     Path path = database.file();
     extensions.load();
     if (script != null) {
@@ -84,6 +96,29 @@ final class DoctorCommand implements Callable<Integer> {
         .out()
         .println(json ? ProtoJson.pretty(message(path, report, verdict)) : text(report, verdict));
     return (report.replicates() ? ExitCode.OK : ExitCode.FINDINGS).number();
+  }
+
+  private int examine(Path root) {
+    if (!Files.isDirectory(root)) {
+      throw new ControlException(
+          Kind.INVALID, "data-dir: must be an existing directory (got " + root + ")");
+    }
+    Exclusions paths =
+        Numbers.read(
+            "exclude", String.join(",", excluded), text -> new Exclusions(Lists.parse(text)));
+    try {
+      DoctorReport report = DirectoryVerdict.of(root, DirectoryDoctor.examine(root, paths));
+      environment
+          .out()
+          .println(
+              json
+                  ? ProtoJson.pretty(report)
+                  : printable(report.getVerdict().getLinesList(), "\n"));
+      return (report.getReplicates() ? ExitCode.OK : ExitCode.FINDINGS).number();
+    } catch (IOException e) {
+      throw new ControlException(
+          Kind.FAILED, "cannot check %s: %s".formatted(root, FileFaults.advice(e)), e);
+    }
   }
 
   private int plan(Path path, Path migration) {

@@ -24,6 +24,8 @@ final class HelpExamples {
       marmot demo --failover --once
       # Check a database before you replicate it.
       marmot doctor app.db
+      # Name the files of a directory that a failover could lose.
+      marmot doctor --data-dir /var/lib/ntfy
       # Preview the effect of a migration.
       marmot doctor app.db --plan migration.sql
       # Validate a file before a restart.

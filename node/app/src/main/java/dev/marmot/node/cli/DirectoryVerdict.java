@@ -1,0 +1,48 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.directory.DirectoryDoctor;
+import dev.marmot.proto.v1.DoctorReport;
+import dev.marmot.proto.v1.DoctorVerdict;
+import java.nio.file.Path;
+
+/** What {@code marmot doctor --data-dir} prints. Pure functions. */
+final class DirectoryVerdict {
+  private DirectoryVerdict() {}
+
+  static DoctorReport of(Path root, DirectoryDoctor found) {
+    DoctorReport.Builder report =
+        DoctorReport.newBuilder()
+            .setFile(root.toString())
+            .setReplicates(found.problems().isEmpty());
+    found
+        .problems()
+        .forEach(
+            (path, why) ->
+                report.addFindingsBuilder().setLevel("PROBLEM").setSubject(path).setWhat(why));
+    for (String path : found.slow()) {
+      report
+          .addFindingsBuilder()
+          .setLevel("WARNING")
+          .setSubject(path)
+          .setWhat("it would be read whole after each commit; switch it to WAL mode");
+    }
+    DoctorVerdict.Builder verdict =
+        report
+            .getVerdictBuilder()
+            .setSingleWriter(true)
+            .addLines(
+                "%s has %,d files with %,d bytes, including %,d databases. %s"
+                    .formatted(
+                        root,
+                        found.files(),
+                        found.bytes(),
+                        found.databases(),
+                        found.problems().isEmpty()
+                            ? "All of it can replicate."
+                            : "Not all of it is safe in a failover."));
+    report
+        .getFindingsList()
+        .forEach(one -> verdict.addLines(one.getSubject() + ": " + one.getWhat()));
+    return report.build();
+  }
+}

@@ -1,0 +1,87 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeSet;
+
+/**
+ * What would not replicate safely in a directory. Immutable.
+ *
+ * @param files including the databases
+ * @param problems by path, why a failover can lose it
+ * @param slow the databases that would be read whole after each commit
+ */
+public record DirectoryDoctor(
+    long files, long databases, long bytes, SortedMap<String, String> problems, List<String> slow) {
+  /** Reads only names and headers, and changes nothing. */
+  public static DirectoryDoctor examine(Path root, Exclusions excluded) throws IOException {
+    Walk walk = new Walk(new FileTree(root, excluded));
+    walk.visit(FileTree.TOP);
+    if (walk.paths > CutWriter.MOST_PATHS) {
+      walk.tree.uncopied(
+          ".", "it has more than %,d paths; add some to --exclude".formatted(CutWriter.MOST_PATHS));
+    } else if (walk.bytes > CutWriter.MOST_BYTES) {
+      walk.tree.uncopied(".", CutWriter.tooLarge("as the first files of a cluster, it"));
+    }
+    return new DirectoryDoctor(
+        walk.files, walk.databases, walk.bytes, walk.tree.uncopied(), walk.slow);
+  }
+
+  private static final class Walk {
+    final FileTree tree;
+    final List<String> slow = new ArrayList<>();
+    long paths;
+    long files;
+    long databases;
+    long bytes;
+
+    Walk(FileTree tree) {
+      this.tree = tree;
+    }
+
+    void visit(String path) throws IOException {
+      try {
+        Optional<FileStat> stat = tree.stat(path);
+        switch (stat.map(FileStat::type).orElse(FileStat.Type.OTHER)) {
+          case DIRECTORY -> {
+            for (String child : new TreeSet<>(tree.children(path))) {
+              paths++;
+              visit(child);
+            }
+          }
+          case LINK -> tree.checkLink(path);
+          case FILE -> visitFile(path, stat.orElseThrow().length());
+          case OTHER -> {}
+        }
+      } catch (AccessDeniedException e) {
+        tree.unreadable(path);
+      }
+    }
+
+    private void visitFile(String path, long length) throws IOException {
+      if (DatabaseFiles.isSidecar(tree, path)) {
+        return;
+      }
+      files++;
+      bytes += length;
+      DatabaseFiles.checkEngine(tree, path);
+      if (length > CutWriter.MOST_BYTES) {
+        tree.uncopied(path, CutWriter.tooLarge("it"));
+      }
+      try (FileChannel file = FileChannel.open(tree.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
+        Optional<DatabaseFiles.Header> header = DatabaseFiles.Header.read(file);
+        databases += header.isPresent() ? 1 : 0;
+        if (length >= PathReader.LARGE_BYTES && header.filter(it -> !it.usesWal()).isPresent()) {
+          slow.add(path);
+        }
+      }
+    }
+  }
+}
