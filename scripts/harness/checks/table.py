@@ -16,6 +16,7 @@ BROWSER = [program("chromium"), program("chromedriver", "chromium-driver")]
 SQLITE_HEADERS = Debian("libsqlite3-dev", "echo '#include <sqlite3.h>' | cc -E -")
 TOOLCHAINS = [VENV, program("npm"), program("go", "golang-go"), program("make"), program("g++")]
 RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("ruby-sqlite3", "ruby -r sqlite3 -e ''")]
+MEDIAWIKI = [Debian("mediawiki", "test -d /usr/share/mediawiki"), Debian("php-sqlite3", "php -m | grep -q pdo_sqlite")]
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
@@ -86,8 +87,10 @@ CHECKS = (
            Run(CAMPAIGNS, 330, "--writers primary --witness --minutes 4")]),
     Check("failover", "real applications lose no acknowledged write when the primary fails",
           harness("failover.main"), [*CLUSTER, *TOOLCHAINS, IP],
-          [Run(CI, 45, "--app huey --failovers 4"), Run(CAMPAIGNS, 3600, "--failovers 30"),
-           Run(CAMPAIGNS, 1200, "--data-dir --failovers 30")]),
+          [Run(CI, 45, "--app huey --failovers 4"), Run(CAMPAIGNS, 3600, "--failovers 30")]),
+    Check("directory-failover", "the same for applications whose whole directory replicates",
+          harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, IP, *MEDIAWIKI],
+          [Run(CAMPAIGNS, 2400, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
           [Run(CI, 70, "membership restarts --seed 1"), Run(CAMPAIGNS, 900)]),

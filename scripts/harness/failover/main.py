@@ -29,7 +29,7 @@ with its id and owner, the application's invariants must hold, and the files mus
 The table counts failovers by fault, writes, and rows that deposed primaries rolled back. Its times are medians, from
 the fault to a new primary and to the first acknowledged write.
 
-Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea and ntfy.
+Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea and ntfy. MediaWiki is Debian's.
 Exit code 0: no problem was found.""")
     parser.add_argument("--app", action="append", metavar="NAME", choices=sorted({*WORKLOADS, *RECIPES}),
                         help=f"check this application; can be repeated (all: {', '.join(WORKLOADS)})")

@@ -3,6 +3,7 @@ import abc
 import base64
 import json
 import os
+import re
 import subprocess
 import urllib.parse
 from pathlib import Path
@@ -19,6 +20,7 @@ from .workload import USERS, Entrance, Workload
 
 PORT = APPLICATION_PORTS[0]
 JSON = {"Content-Type": "application/json"}
+URLENCODED = {"Content-Type": "application/x-www-form-urlencoded"}
 MULTIPART = {"Content-Type": "multipart/form-data; boundary=next"}
 GITEA_CONFIGURATION = """\
 I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true
@@ -34,6 +36,30 @@ HTTP_ADDR = 127.0.0.1
 HTTP_PORT = {port}
 DISABLE_SSH = true
 """
+MEDIAWIKI_SETTINGS = """\
+<?php
+require '{data}/LocalSettings.php';
+$wgEnableUploads = true;
+$wgUploadDirectory = '{data}/images';
+$wgUploadPath = '/img_auth.php';
+$wgHashedUploadDirectory = false;
+$wgFileExtensions[] = 'txt';
+$wgGroupPermissions['*']['upload'] = true;
+$wgRateLimits = [];
+$wgPingback = false;
+"""
+# An empty library from calibre-web's own model, and the two settings that an admin would make.
+CALIBRE_LIBRARY = """\
+import os, sqlite3, calibreweb, sqlalchemy
+from cps import db
+os.makedirs("library", exist_ok=True)
+library = sqlalchemy.create_engine("sqlite:///library/metadata.db").execution_options(
+    schema_translate_map={"calibre": None})
+db.Base.metadata.create_all(library)
+with sqlite3.connect("library/metadata.db") as books, sqlite3.connect("app.db") as settings:
+    books.execute("INSERT INTO library_id(uuid) VALUES('burrow')")
+    settings.execute("UPDATE settings SET config_calibre_dir=?, config_uploading=1", (os.path.abspath("library"),))
+"""
 
 
 def upload(name: str) -> str:
@@ -44,7 +70,7 @@ def upload(name: str) -> str:
 def form(fields: dict[str, str], file_field: str, name: str) -> str:
     """The body of a MULTIPART request with that file."""
     parts = [(f'name="{field}"', value) for field, value in fields.items()]
-    parts.append((f'name="{file_field}"; filename="upload.txt"', upload(name)))
+    parts.append((f'name="{file_field}"; filename="{name}.txt"', upload(name)))
     return "".join(f"--next\r\nContent-Disposition: form-data; {head}\r\n\r\n{value}\r\n"
                    for head, value in parts) + "--next--\r\n"
 
@@ -283,14 +309,14 @@ class Trac(PythonRecipe):
                 f"{self.programs}/tracd --single-env --hostname=127.0.0.1 --port={PORT} {data}/trac")
 
     def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
-        headers = {**self.COOKIE, "Content-Type": "application/x-www-form-urlencoded"}
+        headers = {**self.COOKIE, **URLENCODED}
         fields = {"__FORM_TOKEN": "token", "field_summary": name, "field_reporter": user, "submit": "1"}
         place, _ = entrance.send("POST /newticket", 303, headers, urllib.parse.urlencode(fields))
         ticket = place.rpartition("/")[2].partition("#")[0]
         yield Write(name, f"/ticket/{ticket}?format=csv", user)
         entrance.send(f"POST /attachment/ticket/{ticket}/", 303, {**self.COOKIE, **MULTIPART},
                       form({"__FORM_TOKEN": "token", "action": "new", "author": user}, "attachment", name))
-        yield Write(name, f"/raw-attachment/ticket/{ticket}/upload.txt", user)
+        yield Write(name, f"/raw-attachment/ticket/{ticket}/{name}.txt", user)
 
     def has(self, entrance: Entrance, write: Write) -> bool:
         text = entrance.send(f"GET {write.key}", 200, {})[1]
@@ -329,5 +355,77 @@ class PocketBase(Recipe):
         return entrance.send(f"GET /api/files/notes/{write.key}", 200, {})[1] == upload(write.name)
 
 
-RECIPES: dict[str, Recipe] = {
-    each.name: each for each in (Ntfy(), GiteaPushes(), Synapse(), Prefect(), Chroma(), Trac(), PocketBase())}
+class MediaWiki(Recipe):
+    """Each write creates a page and uploads a file. PHP closes the databases after each request."""
+
+    name = "mediawiki"
+    PROGRAM = "/usr/share/mediawiki"
+    API = "POST /api.php?format=json"
+
+    def install(self, packages: Path) -> None:
+        if not os.path.isdir(self.PROGRAM):
+            raise RuntimeError("MediaWiki is missing: apt-get install mediawiki php-sqlite3 php-cli")
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        (home / "settings.php").write_text(MEDIAWIKI_SETTINGS.format(data=data), encoding="utf-8")
+        return (f"test -e LocalSettings.php || php {self.PROGRAM}/maintenance/install.php --dbtype=sqlite"
+                f" --dbpath={data}/db --confpath={data} --server=http://127.0.0.1:{PROXY_PORT} --scriptpath=''"
+                f" --pass={PASSWORD} Burrow Ann",
+                f"MW_CONFIG_FILE={home}/settings.php PHP_CLI_SERVER_WORKERS=3 php -d opcache.enable_cli=1"
+                f" -S 127.0.0.1:{PORT} -t {self.PROGRAM}")
+
+    def _call(self, entrance: Entrance, headers: dict[str, str], body: str) -> None:
+        reply = entrance.send(self.API, 200, headers, body)[1]
+        if '"Success"' not in reply:
+            raise Refused(self.API, 200, reply)
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        anonymous = {"token": "+\\"}
+        self._call(entrance, URLENCODED,
+                   urllib.parse.urlencode({"action": "edit", "title": name, "text": name, **anonymous}))
+        yield Write(name, f"/index.php?action=raw&title={name.capitalize()}", user)
+        self._call(entrance, MULTIPART, form({"action": "upload", "filename": f"{name}.txt", **anonymous}, "file", name))
+        yield Write(name, f"/img_auth.php/{name.capitalize()}.txt", user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        text = entrance.send(f"GET {write.key}", 200, {})[1]
+        return text == (upload(write.name) if write.key.endswith(".txt") else write.name)
+
+
+class CalibreWeb(PythonRecipe):
+    """Each write uploads a book, with one login that must last through all failovers."""
+
+    name, pinned = "calibre-web", pins.CALIBRE_WEB
+    cookie = token = ""
+
+    def commands(self, data: Path, home: Path) -> tuple[str, str]:
+        (home / "library.py").write_text(CALIBRE_LIBRARY, encoding="utf-8")
+        settings = f"export HOME={home} CALIBRE_DBPATH={data} CALIBRE_PORT={PORT} CACHE_DIRECTORY={data}/cache;"
+        return (f"{settings} test -e library || {{ {self.programs}/cps -d; {self.programs}/python {home}/library.py; }}",
+                f"{settings} {self.programs}/cps -i 127.0.0.1")
+
+    def _browse(self, entrance: Entrance, request: str, status: int, body: str = "") -> None:
+        head, page = entrance.exchange(request, status, {"Cookie": self.cookie, **URLENCODED}, body)
+        sessions = [field for field in head.get_all("Set-Cookie", []) if field.startswith("session=")]
+        self.cookie = sessions[0].partition(";")[0] if sessions else self.cookie
+        if found := re.search(r'name="csrf_token" value="([^"]+)"', page):
+            self.token = found[1]
+
+    def prepare(self, entrance: Entrance) -> None:
+        self._browse(entrance, "GET /login", 200)
+        self._browse(entrance, "POST /login", 302, f"username=admin&password=admin123&csrf_token={self.token}")
+        self._browse(entrance, "GET /me", 200)
+
+    def write(self, entrance: Entrance, name: str, user: str) -> Iterator[Write]:
+        reply = entrance.send("POST /upload", 200, {"Cookie": self.cookie, **MULTIPART},
+                              form({"csrf_token": self.token}, "btn-upload", name))[1]
+        if not (book := re.search(r"/book/(\d+)", reply)):
+            raise Refused("POST /upload", 200, reply)
+        yield Write(name, book[1], user)
+
+    def has(self, entrance: Entrance, write: Write) -> bool:
+        return entrance.send(f"GET /download/{write.key}/txt", 200, {"Cookie": self.cookie})[1] == upload(write.name)
+
+
+RECIPES: dict[str, Recipe] = {each.name: each for each in (
+    Ntfy(), GiteaPushes(), Synapse(), Prefect(), Chroma(), Trac(), PocketBase(), MediaWiki(), CalibreWeb())}

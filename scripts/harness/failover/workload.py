@@ -5,6 +5,7 @@ import http.client
 import json
 import sqlite3
 from dataclasses import dataclass
+from http.client import HTTPMessage
 from pathlib import Path
 from typing import Any, Iterator
 
@@ -25,6 +26,11 @@ class Entrance:
 
     def send(self, request: str, status: int, headers: dict[str, str], body: str = "") -> tuple[str, str]:
         """The Location and the body of the response to "METHOD PATH"; `Refused` unless it has this status."""
+        head, text = self.exchange(request, status, headers, body)
+        return head.get("Location", ""), text
+
+    def exchange(self, request: str, status: int, headers: dict[str, str], body: str = "") -> tuple[HTTPMessage, str]:
+        """The same with all header fields."""
         method, path = request.split()
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT)) as connection:
             with self.node.nearby():
@@ -34,7 +40,7 @@ class Entrance:
             text = response.read().decode(errors="replace")
         if response.status != status:
             raise Refused(request, response.status, text)
-        return response.getheader("Location", ""), text
+        return response.headers, text
 
     def json(self, request: str, status: int, token: str, body: object = None) -> Any:
         """Sends and receives JSON."""
