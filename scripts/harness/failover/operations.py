@@ -105,7 +105,7 @@ def work(root: Path, chance: random.Random) -> None:
             folder = root / "uploads" / str(key % 3)
             folder.mkdir(parents=True, exist_ok=True)
             (root / "part").write_bytes(chance.randbytes(chance.choice([0, 100, 600_000])))
-            (root / "part").rename(folder / str(key))
+            shutil.move(root / "part", folder / str(key))
     shutil.rmtree(root / "uploads" / str(chance.randrange(3)), ignore_errors=True)
 
 
@@ -184,11 +184,36 @@ def restarts(home: Path, chance: random.Random) -> None:
         expect_equal("the directory of the running primary is emptied", servers, files)
 
 
-def full_disk(home: Path, chance: random.Random) -> None:
-    """A standby's disk fills in the middle of an apply. Needs root."""
+def isolate_mounts() -> None:
+    """From now on only this process and its children see what it mounts."""
     if LIBC.unshare(CLONE_NEWNS):
         raise RuntimeError("mounts of its own are refused; run it as root")
     output("mount", "--make-rprivate", "/")
+
+
+def unmount(home: Path, chance: random.Random) -> None:
+    """The volume of the primary's uploads goes away. Needs root."""
+    isolate_mounts()
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    first, volume = servers[0], servers[0].data / "uploads"
+    volume.mkdir(parents=True)
+    output("mount", "-t", "tmpfs", "-o", "mode=755", "none", str(volume))
+    work(first.data, chance)
+    files = listing(first.data)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        expect_equal("the start", servers, files)
+        output("umount", "--lazy", str(volume))
+        first.refusal("verify")  # else the primary finds out within a minute
+        wait(lambda: "the cluster keeps its files" in first.said(), "the primary to notice", 2 * LIMIT)
+        wait(first.ready, "its repair", LIMIT)
+        expect_equal("a volume of the primary is unmounted", servers, files)
+
+
+def full_disk(home: Path, chance: random.Random) -> None:
+    """A standby's disk fills in the middle of an apply. Needs root."""
+    isolate_mounts()
     servers = [Server(number, home) for number in range(1, 4)]
     introduce(servers)
     small = servers[2]
@@ -287,8 +312,8 @@ def large_files(home: Path, chance: random.Random) -> None:
 
 
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
-    "membership": membership, "restarts": restarts, "full-disk": full_disk, "many-files": many_files,
-    "large-files": large_files}
+    "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
+    "many-files": many_files, "large-files": large_files}
 
 
 def main() -> None:

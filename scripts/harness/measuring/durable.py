@@ -4,15 +4,18 @@ import contextlib
 import multiprocessing
 import os
 import selectors
+import shutil
 import socket
 import socketserver
 import statistics
 import threading
 import time
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Iterator, Sequence
 
-from ..cluster import Cluster, new_nodes
+from ..cluster import Cluster, introduce, new_nodes
+from ..failover.operations import Server
 from ..node import Node, free_ports
 from .postgres import Postgres
 from .schema import launcher_of
@@ -143,10 +146,25 @@ def _marmot(stack: contextlib.ExitStack, home: str, jar: str | None) -> Site:
     return Site(ports[0], ports[1], nodes)
 
 
+def _directory(stack: contextlib.ExitStack, home: str) -> Site:
+    """Only the first node has a file, so it becomes the primary."""
+    nodes = [Server(number, Path(home)) for number in (1, 2, 3)]
+    introduce(nodes)
+    application, public = free_ports(2)
+    nodes[0].options += [f"--proxy=127.0.0.1:{public}", f"--proxy-to=127.0.0.1:{application}"]
+    nodes[0].data.mkdir()
+    nodes[0].create(SCHEMA)
+    stack.enter_context(_application(application, shutil.move(nodes[0].db, nodes[0].data)))
+    stack.enter_context(Cluster(nodes)).start()
+    return Site(application, public, nodes)
+
+
 def run(home: str, options: argparse.Namespace) -> None:
     """All systems but one are idle at any time. A first round warms them up and is not reported."""
     with contextlib.ExitStack() as stack:
         sites = {"this build": _marmot(stack, os.path.join(home, "this"), None)}
+        if options.data_dir:
+            sites["--data-dir"] = _directory(stack, os.path.join(home, "directory"))
         if options.against:
             sites["other build"] = _marmot(stack, os.path.join(home, "other"), options.against)
         if options.postgres:

@@ -68,6 +68,7 @@ Exit code 0: measured, whether or not the targets are met.""")
                       help=f"modes; durable; merging; schema ({', '.join(schema.COMPARED)}): run this build too")
     made.add_argument("--postgres", action="store_true",
                       help="modes, durable: run PostgreSQL too (needs Debian's package postgresql)")
+    made.add_argument("--data-dir", action="store_true", help="durable: run a cluster with --data-dir too")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,

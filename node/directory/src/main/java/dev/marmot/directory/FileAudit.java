@@ -66,7 +66,11 @@ final class FileAudit {
 
   /** Whether a path is unchanged since this node verified it. */
   boolean isAsLeft(Manifest.Item item, FileStat stat) throws IOException {
-    return item.stamp() == stat.stamp() && !DatabaseFiles.hasSidecarPages(tree, item.path());
+    // A former primary may have a directory that the application has made read-only.
+    boolean closed = stat.type() == FileStat.Type.DIRECTORY && (~stat.mode() & OWNER_ACCESS) != 0;
+    return item.stamp() == stat.stamp()
+        && !closed
+        && !DatabaseFiles.hasSidecarPages(tree, item.path());
   }
 
   private boolean matches(Manifest.Item item) throws IOException {

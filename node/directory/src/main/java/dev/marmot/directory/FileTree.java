@@ -12,7 +12,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -23,10 +25,16 @@ final class FileTree {
   /** The path of the directory itself. */
   static final String TOP = "";
 
+  /** What Java reads in place of bytes that are not text. */
+  private static final int REPLACEMENT = 0xfffd;
+
   private final Path root;
   private final Exclusions excluded;
   private final Object identity;
   private final SortedMap<String, String> uncopied = new TreeMap<>();
+
+  /** The file system on which each directory was first seen. */
+  private final Map<String, Object> devices = new HashMap<>();
 
   FileTree(Path root, Exclusions excluded) throws IOException {
     this.root = root.toRealPath();
@@ -45,6 +53,31 @@ final class FileTree {
           "%s was removed, replaced or unmounted; put it back, or restart this node to download the cluster's files"
               .formatted(root));
     }
+  }
+
+  /** Remembers the file system of a directory. */
+  void noteDevice(String directory) throws IOException {
+    devices.putIfAbsent(directory, device(directory));
+  }
+
+  private Object device(String directory) throws IOException {
+    return Files.getAttribute(resolve(directory), "unix:dev");
+  }
+
+  /** Fails if a path is gone because a file system was unmounted, or mounted over it. */
+  void checkRemoval(String path) throws IOException {
+    String above = parent(path);
+    while (!isDirectory(above)) {
+      above = parent(above);
+    }
+    Object device = device(above);
+    if (!devices.getOrDefault(above, device).equals(device)) {
+      devices.clear();
+      throw new ReplacedDirectoryException(
+          "%s was mounted or unmounted while the application ran; the cluster keeps its files"
+              .formatted(root.resolve(above)));
+    }
+    devices.remove(path);
   }
 
   Path root() {
@@ -127,7 +160,11 @@ final class FileTree {
   Optional<String> pathOf(String parent, Path name) {
     String path = child(parent, name.toString());
     if (!isText(name)) {
-      uncopied(path, "its name is not UTF-8; rename it");
+      if (Files.exists(root.resolve(parent).resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+        uncopied(path, "its name is not UTF-8; rename it");
+      } else {
+        copied(path);
+      }
       return Optional.empty();
     }
     return Optional.of(path).filter(found -> !isExcluded(found));
@@ -135,7 +172,7 @@ final class FileTree {
 
   private static boolean isText(Path name) {
     try {
-      return Path.of(name.toString()).equals(name);
+      return name.toString().indexOf(REPLACEMENT) < 0 || Path.of(name.toString()).equals(name);
     } catch (InvalidPathException e) {
       return false;
     }
@@ -151,7 +188,9 @@ final class FileTree {
   }
 
   void checkLink(String path) throws IOException {
-    if (resolve(path).resolveSibling(target(path)).normalize().startsWith(root)) {
+    if (!isText(Files.readSymbolicLink(resolve(path)))) {
+      uncopied(path, "it is a link to a name that is not UTF-8; rename that");
+    } else if (resolve(path).resolveSibling(target(path)).normalize().startsWith(root)) {
       copied(path);
     } else {
       uncopied(path, "it is a link out of the directory, and only the link replicates");

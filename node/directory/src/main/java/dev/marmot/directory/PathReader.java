@@ -73,6 +73,7 @@ final class PathReader {
         forget(path);
         tree.copied(path);
         if (known.isPresent()) {
+          tree.checkRemoval(path);
           cut.put(Manifest.removal(path));
         }
         return true;

@@ -199,6 +199,7 @@ final class TreeWatcher implements Closeable {
     try {
       directories.put(
           tree.resolve(path).register(service, ENTRY_CREATE, ENTRY_DELETE, ENTRY_MODIFY), path);
+      tree.noteDevice(path);
     } catch (NoSuchFileException | NotDirectoryException e) {
       changed.add(path);
     } catch (AccessDeniedException e) {

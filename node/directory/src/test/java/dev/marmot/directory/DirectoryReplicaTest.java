@@ -13,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -176,6 +177,40 @@ final class DirectoryReplicaTest {
   }
 
   @Test
+  void onlyServer_continuesWithItsFilesUnlessAllAreGone() throws IOException {
+    cluster.nodes.remove(two);
+    Path file = write(one, "a", "sent");
+    cluster.startWith(one);
+    one.stop();
+    write(one, "a", "unsent");
+    one.start();
+    cluster.until(one::isServing);
+    assertThat(file).hasContent("unsent");
+
+    one.stop();
+    Files.delete(file);
+    one.start();
+    cluster.rounds(10);
+    assertThat(one.view().fault().orElseThrow()).contains("keep-unsent");
+  }
+
+  @Test
+  void deletedManifest_isFetchedAndTheFilesStay() throws IOException {
+    write(one, "a", "data");
+    cluster.startWith(one);
+    cluster.settle(one);
+    cluster.rounds(30);
+    two.stop();
+    Files.delete(two.home.resolve("manifest.db"));
+
+    two.start();
+    cluster.failOverTo(two);
+
+    assertThat(two.root.resolve("a")).hasContent("data");
+    assertThat(two.setAside()).isEmpty();
+  }
+
+  @Test
   void emptiedDirectoryOfThePrimary_doesNotReplicate() throws IOException, SQLException {
     Path database = one.root.resolve("app.db");
     try (Connection connection = DriverManager.getConnection(DatabaseFiles.url(database));
@@ -271,6 +306,21 @@ final class DirectoryReplicaTest {
 
     assertThat(one.root.resolve("a")).hasContent("only a");
     assertThat(one.root.resolve("b")).hasContent("shared");
+    assertThat(one.setAside()).isEmpty();
+  }
+
+  @Test
+  void readOnlyDirectoryOfAFormerPrimary_canBeWrittenInto() throws IOException {
+    Path closed = write(one, "closed/a", "text").getParent();
+    Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("r-xr-xr-x"));
+    cluster.startWith(one);
+    cluster.settle(one);
+
+    cluster.failOverTo(two);
+    cluster.rounds(20);
+
+    assertThat(Files.getPosixFilePermissions(closed))
+        .isEqualTo(PosixFilePermissions.fromString("rwxr-xr-x"));
     assertThat(one.setAside()).isEmpty();
   }
 

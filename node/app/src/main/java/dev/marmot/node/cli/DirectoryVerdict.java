@@ -31,12 +31,12 @@ final class DirectoryVerdict {
             .getVerdictBuilder()
             .setSingleWriter(true)
             .addLines(
-                "%s has %,d files with %,d bytes, including %,d databases. %s"
+                "%s has %s with %s, including %s. %s"
                     .formatted(
                         root,
-                        found.files(),
-                        found.bytes(),
-                        found.databases(),
+                        count(found.files(), "file"),
+                        count(found.bytes(), "byte"),
+                        count(found.databases(), "database"),
                         found.problems().isEmpty()
                             ? "All of it can replicate."
                             : "Not all of it is safe in a failover."));
@@ -44,5 +44,9 @@ final class DirectoryVerdict {
         .getFindingsList()
         .forEach(one -> verdict.addLines(one.getSubject() + ": " + one.getWhat()));
     return report.build();
+  }
+
+  static String count(long number, String noun) {
+    return "%,d %s%s".formatted(number, noun, number == 1 ? "" : "s");
   }
 }

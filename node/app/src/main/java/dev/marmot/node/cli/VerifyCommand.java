@@ -91,7 +91,9 @@ final class VerifyCommand extends PaneCommand {
 
   private static String directory(VerifyReport report) {
     StringBuilder text = verdict(report, new StringBuilder());
-    text.append(", %,d files, %d ms%n".formatted(report.getFiles(), report.getTookMillis()));
+    text.append(
+        ", %s, %d ms%n"
+            .formatted(DirectoryVerdict.count(report.getFiles(), "file"), report.getTookMillis()));
     appendSilentNodes(report, text);
     if (report.getDifferencesCount() > 0) {
       TextTable table = new TextTable().row("PATH", "NODES");

@@ -52,7 +52,10 @@ public record DirectoryConfig(Exclusions excluded) {
           .filter(given -> !Booleans.isFalse(given))
           .ifPresent(
               given ->
-                  values.fault(option, "must not be given with data-dir: it needs db-path", given));
+                  values.fault(
+                      option,
+                      "must not be given with data-dir: it is for a single database",
+                      given));
     }
     refuse(values, "writers", "all");
     refuse(values, "standby-writes", "replicate");
