@@ -144,6 +144,8 @@ public enum MergeRule {
   PENDING_REPAIRS_YIELD,
   /** The row that a repair has yielded to would lose against a later claim, and both be undone. */
   YIELDED_REPAIRS_CLAIM_NOTHING,
+  /** A pending update would write a migration's values again, over later ones. */
+  BACKFILL_IS_NO_UPDATE,
   /** Orphans would stay where a node's change set is ordered after it has become the primary. */
   NEW_PRIMARY_REPAIRS,
   /**

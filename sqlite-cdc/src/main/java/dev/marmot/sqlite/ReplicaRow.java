@@ -80,6 +80,14 @@ public interface ReplicaRow {
   default void backfill() {}
 
   /**
+   * A version of this row with the values that {@link #backfill} has just written. They are no
+   * change of the application.
+   */
+  default RowImage backfilled(RowImage version) {
+    return version;
+  }
+
+  /**
    * Whether the table has a UNIQUE constraint that the writer of the image did not know.
    *
    * @param base position at which the writer's file stood

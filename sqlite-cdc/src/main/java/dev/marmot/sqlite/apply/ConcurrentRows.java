@@ -5,6 +5,7 @@ import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
@@ -53,6 +54,15 @@ final class ConcurrentRows {
   /** Stores this node's rows again; the author's rows are in the tables or hidden by them. */
   void restoreLocal() {
     restoreLocal(ReplicaRow::hidden, collider -> false);
+    tx.merging().ifPresent(this::rebaseRestored);
+  }
+
+  /** They were out of their tables when the other pending rows were rebased. */
+  private void rebaseRestored(MergeTarget target) {
+    for (LocalRow local : migration.setAside()) {
+      ReplicaRow row = tx.row(local.image());
+      target.seen(row).map(row::backfilled).ifPresent(seen -> target.keepSeen(row, seen));
+    }
   }
 
   /**
@@ -103,7 +113,9 @@ final class ConcurrentRows {
               .filter(image -> !row.image().tombstone())
               .flatMap(image -> migration.backfill().into(row.image(), image))
               .orElse(row.image());
-      if (!store(filled, outdated)) {
+      if (store(filled, outdated)) {
+        migration.filled().put(filled.keyHash(), filled);
+      } else {
         lost(local.written());
         authors.ifPresent(
             image -> {

@@ -1,11 +1,15 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.UniqueRules;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -14,14 +18,20 @@ import java.util.Set;
  *
  * @param stricter ids of the tables that have gained a UNIQUE constraint
  * @param setAside pending rows that are out of their tables until the transaction decides on them
+ * @param filled by key hash, pending rows that have taken the migration's values
  */
-record MigrationState(Backfill backfill, Set<Long> stricter, List<LocalRow> setAside) {
+record MigrationState(Backfill backfill, Set<Long> stricter, List<LocalRow> setAside, Map<Long, RowImage> filled) {
   static MigrationState of(AppliedSchema applied) {
     FileSchema before = applied.before().schema();
     FileSchema after = applied.after().schema();
     return new MigrationState(
         new Backfill(before, after),
         UniqueRules.looser(before, after),
-        new ArrayList<>(applied.rows().local()));
+        new ArrayList<>(applied.rows().local()), new HashMap<>());
+  }
+
+  /** Answers once for each filled row, since later writes may replace those values. */
+  Optional<RowImage> backfilled(long keyHash, RowImage version) {
+    return Optional.ofNullable(filled.remove(keyHash)).flatMap(row -> backfill.into(version, row));
   }
 }

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -77,17 +78,24 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
   }
 
   void backfill() {
-    in.side()
-        .migration()
-        .filter(migration -> keeps(SchemaRule.BACKFILLS_SURVIVE))
-        .flatMap(
-            migration -> local().flatMap(local -> migration.backfill().into(local, row.image())))
+    Optional<MigrationState> migration =
+        in.side().migration().filter(state -> keeps(SchemaRule.BACKFILLS_SURVIVE));
+    migration
+        .flatMap(state -> local().flatMap(local -> state.backfill().into(local, row.image())))
         .ifPresent(
             filled -> {
               if (TableRow.of(in, row.table(), filled).write() instanceof WriteResult.Stored) {
+                migration.orElseThrow().filled().put(filled.keyHash(), filled);
                 in.side().again().add(table(), filled.key());
               }
             });
+  }
+
+  Optional<RowImage> backfilled(RowImage version) {
+    return in.side()
+        .lastMigration()
+        .filter(migration -> in.side().options().keeps(MergeRule.BACKFILL_IS_NO_UPDATE))
+        .flatMap(migration -> migration.backfilled(row.image().keyHash(), version));
   }
 
   boolean setAside() {

@@ -246,6 +246,11 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
+  public RowImage backfilled(RowImage version) {
+    return repairs().flatMap(it -> it.backfilled(version)).orElse(version);
+  }
+
+  @Override
   public boolean predatesConstraint(int origin, long base) {
     return in.side().again().sends()
         && in.side().options().keeps(SchemaRule.OUTDATED_ROWS_LOSE)

@@ -69,6 +69,7 @@ public final class WriteSide implements AutoCloseable {
   private @Nullable ContestedKeys contested;
   private @Nullable ContestedKeys contestedLater;
   private @Nullable MigrationState migration;
+  private @Nullable MigrationState committedMigration;
 
   private WriteSide(
       Connection connection,
@@ -342,6 +343,11 @@ public final class WriteSide implements AutoCloseable {
     return Optional.ofNullable(migration);
   }
 
+  /** Or that of the transaction before: a snapshot's rows follow its schema in a second one. */
+  Optional<MigrationState> lastMigration() {
+    return migration().or(() -> Optional.ofNullable(committedMigration));
+  }
+
   /** The log was cut on purpose, in the present transaction: it is read from its beginning. */
   public void logWasCut() throws SQLException {
     restartLog();
@@ -409,6 +415,7 @@ public final class WriteSide implements AutoCloseable {
         state,
         kept.keepsAway(),
         watched == null ? commit::update : () -> watched.commit(found, commit::update));
+    committedMigration = migration;
     migration = null;
     settings.committed();
     settled.committed();

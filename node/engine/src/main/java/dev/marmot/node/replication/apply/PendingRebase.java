@@ -84,7 +84,7 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
     } else if (replaces) {
       target.keepSeen(row, sent.keyOnly()); // so it neither patches nor deletes another row
     } else if (seen != null) {
-      keep(row, seen, local.inserts());
+      keep(row, row.backfilled(seen), local.inserts());
     } else if (sent.edit().isPatch()
         && !sent.tombstone()
         && !local.inserts()
