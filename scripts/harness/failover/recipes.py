@@ -384,7 +384,8 @@ class MediaWiki(Recipe):
         self._call(entrance, URLENCODED,
                    urllib.parse.urlencode({"action": "edit", "title": name, "text": name, **anonymous}))
         yield Write(name, f"/index.php?action=raw&title={name.capitalize()}", user)
-        self._call(entrance, MULTIPART, form({"action": "upload", "filename": f"{name}.txt", **anonymous}, "file", name))
+        self._call(entrance, MULTIPART,
+                   form({"action": "upload", "filename": f"{name}.txt", **anonymous}, "file", name))
         yield Write(name, f"/img_auth.php/{name.capitalize()}.txt", user)
 
     def has(self, entrance: Entrance, write: Write) -> bool:
@@ -401,7 +402,8 @@ class CalibreWeb(PythonRecipe):
     def commands(self, data: Path, home: Path) -> tuple[str, str]:
         (home / "library.py").write_text(CALIBRE_LIBRARY, encoding="utf-8")
         settings = f"export HOME={home} CALIBRE_DBPATH={data} CALIBRE_PORT={PORT} CACHE_DIRECTORY={data}/cache;"
-        return (f"{settings} test -e library || {{ {self.programs}/cps -d; {self.programs}/python {home}/library.py; }}",
+        return (f"{settings} test -e library ||"
+                f" {{ {self.programs}/cps -d; {self.programs}/python {home}/library.py; }}",
                 f"{settings} {self.programs}/cps -i 127.0.0.1")
 
     def _browse(self, entrance: Entrance, request: str, status: int, body: str = "") -> None:

@@ -20,14 +20,16 @@ import java.util.Set;
  * @param setAside pending rows that are out of their tables until the transaction decides on them
  * @param filled by key hash, pending rows that have taken the migration's values
  */
-record MigrationState(Backfill backfill, Set<Long> stricter, List<LocalRow> setAside, Map<Long, RowImage> filled) {
+record MigrationState(
+    Backfill backfill, Set<Long> stricter, List<LocalRow> setAside, Map<Long, RowImage> filled) {
   static MigrationState of(AppliedSchema applied) {
     FileSchema before = applied.before().schema();
     FileSchema after = applied.after().schema();
     return new MigrationState(
         new Backfill(before, after),
         UniqueRules.looser(before, after),
-        new ArrayList<>(applied.rows().local()), new HashMap<>());
+        new ArrayList<>(applied.rows().local()),
+        new HashMap<>());
   }
 
   /** Answers once for each filled row, since later writes may replace those values. */
