@@ -18,6 +18,7 @@ Manifest = dict[str, Any]
 
 SIDECAR: Manifest = {"application": {"image": "shop"}}
 PRIMARY: Manifest = {"writers": "primary", "application": {"image": "shop", "exec": "shop serve"}}
+DIRECTORY: Manifest = {**PRIMARY, "dataDir": "/data/files"}
 SHARED: Manifest = {
     "replicas": 5, "user": 1000650000, "antiAffinity": False, "clusterDomain": "example.test",
     "database": "/var/lib/shop/shop.db", "storage": {"className": "fast", "size": "1Ti"},
@@ -29,7 +30,7 @@ SHARED: Manifest = {
 APPLICATION: Manifest = {"image": "shop:1.10", "env": [{"name": "A", "value": "on"}],
                          "volumeMounts": [{"name": "files", "mountPath": "/files"}]}
 VALID: list[Manifest] = [
-    SIDECAR, PRIMARY, {**SIDECAR, "replicas": 1},
+    SIDECAR, PRIMARY, DIRECTORY, {**SIDECAR, "replicas": 1},
     {**SHARED, "application": {**APPLICATION, "command": ["sh", "-c"], "args": ["a: 'b' # c"],
                                "readinessProbe": {"httpGet": {"path": "/up", "port": "http"}}}},
     {**PRIMARY, "service": {"trustedProxies": ["10.42.0.0/16", "fd00::/8"]}},
@@ -41,6 +42,8 @@ REFUSED: list[tuple[Manifest, str]] = [
     ({**SIDECAR, "writers": "one"}, "writers"),
     ({**SIDECAR, "replica": 5}, "replica"),
     ({**SIDECAR, "database": "/app.db"}, "database"),
+    ({**SIDECAR, "dataDir": "/data/files"}, "dataDir needs writers: primary"),
+    ({**PRIMARY, "dataDir": "/data"}, "dataDir"),
     ({**SIDECAR, "marmot": {"options": {"bind-pane": "localhost:1"}}}, "set by the chart")]
 
 

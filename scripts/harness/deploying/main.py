@@ -6,17 +6,20 @@ from typing import Callable
 
 from .. import command, network
 from ..node import marmot, wait
-from .chart import DIST, PRIMARY, SIDECAR, VALID, Chart, Manifest
+from .chart import DIRECTORY, DIST, PRIMARY, SIDECAR, VALID, Chart, Manifest
 from .pods import Pod, name_server, of_kind
 
 SHOP = '''#!/usr/bin/env python3
 import os, sqlite3, wsgiref.simple_server as web
 
 def app(request, respond):
-    with sqlite3.connect(os.environ["MARMOT_DB_PATH"], timeout=30) as db:
+    folder = os.environ.get("MARMOT_DATA_DIR")
+    with sqlite3.connect(f"{folder}/shop.db" if folder else os.environ["MARMOT_DB_PATH"], timeout=30) as db:
         db.execute("CREATE TABLE IF NOT EXISTS orders(id INTEGER PRIMARY KEY)")
         if request["REQUEST_METHOD"] == "POST":
-            db.execute("INSERT INTO orders DEFAULT VALUES")
+            order = db.execute("INSERT INTO orders DEFAULT VALUES").lastrowid
+            if folder:
+                open(f"{folder}/{order}.receipt", "x").close()
     respond("201 Created", [])
     return []
 
@@ -85,6 +88,22 @@ def primary(pods: list[Pod]) -> None:
     first.stop()
 
 
+def directory(pods: list[Pod]) -> None:
+    """Each order leaves a file that is named after its row."""
+    def receipts(pod: Pod) -> list[str]:
+        return sorted(path.stem for path in Path(pod.home, "files").glob("*.receipt"))
+
+    until("pods start on empty volumes", lambda: all(pod.passes("startup") and pod.passes("readiness") for pod in pods))
+    require("every pod takes an order", all(pod.request("POST", "http", "/", 60) == 201 for pod in pods))
+    (lost,) = [pod for pod in pods if pod.request("GET", "pane", "/primary") == 200]
+    lost.lose_volume()
+    other = next(pod for pod in pods if pod is not lost)
+    require("another pod takes over", other.request("POST", "http", "/", 60) == 201)
+    lost.start()
+    until("the pod that lost its volume is ready", lambda: lost.passes("readiness"))
+    until("all pods have every order", lambda: all(receipts(pod) == ["1", "2", "3", "4"] for pod in pods))
+
+
 def run(home: Path, manifests: list[Manifest], story: Callable[[list[Pod]], None]) -> None:
     """Starts three pods, and has the story happen to them."""
     print(home.name, flush=True)
@@ -119,4 +138,6 @@ micromamba. Exit code 0: all is as the manifests promise.""")
                                        (primary, PRIMARY, "kubernetes-primary.yaml")):
             text = (DIST / example).read_text(encoding="utf-8") if options.examples else chart.render(values)
             run(Path(home, story.__name__), chart.parse(text), story)
+        if not options.examples:
+            run(Path(home, "directory"), chart.parse(chart.render(DIRECTORY)), directory)
     print("kubernetes: ok")

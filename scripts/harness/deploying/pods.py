@@ -65,9 +65,9 @@ class Pod(network.CabledNode):
         return 200 <= self.request("GET", target["port"], target["path"]) < 400
 
     def lose_volume(self) -> None:
-        """Kills it, and deletes the database and the Raft directory."""
+        """Kills it, and deletes its data and the Raft directory."""
         self.kill()
-        for path in Path(self.home).glob("app.db*"):
+        for path in [*Path(self.home).glob("app.db*"), *Path(self.home).glob("files*")]:
             if path.is_dir():
                 shutil.rmtree(path)
             else:

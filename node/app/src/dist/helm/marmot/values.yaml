@@ -8,6 +8,10 @@ replicas: 3
 # The SQLite file. Its directory is the pod's volume.
 database: /data/app.db
 
+# With writers: primary, replicate this whole directory in place of `database`, such as /data/app.
+# Its parent is the pod's volume. Choose at the first install: a cluster cannot change between the two.
+dataDir: ""
+
 application:
   # Required. With writers: primary, it must contain /opt/marmot from Marmot's image, bash and setsid.
   image: ""
@@ -23,7 +27,7 @@ application:
   env: []
   envFrom: []
   resources: {}
-  # Files outside the database are not replicated. Mount shared storage from `volumes` here.
+  # Files outside the database or dataDir are not replicated. Mount shared storage from `volumes` here.
   volumeMounts: []
 
 marmot:

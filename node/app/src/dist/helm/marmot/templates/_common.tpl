@@ -20,20 +20,25 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- /* marmot.yaml. The manifests depend on the fixed options, so a value must not change them. */ -}}
 {{- define "marmot.options" -}}
 {{- $bootstrap := printf "srv:_raft._tcp.%s-nodes.%s.svc.%s" (include "marmot.name" .) .Release.Namespace .Values.clusterDomain -}}
-{{- $fixed := dict "node-id" "from-hostname" "db-path" .Values.database "writers" .Values.writers "bootstrap" $bootstrap "bind" "0.0.0.0:8610" "bind-pane" "0.0.0.0:6010" -}}
+{{- $fixed := dict "node-id" "from-hostname" (ternary "db-path" "data-dir" (empty .Values.dataDir)) (.Values.dataDir | default .Values.database) "writers" .Values.writers "bootstrap" $bootstrap "bind" "0.0.0.0:8610" "bind-pane" "0.0.0.0:6010" -}}
 {{- if eq .Values.writers "primary" -}}
 {{- $_ := set $fixed "exec" (required "application.exec is required with writers: primary" .Values.application.exec) -}}
 {{- $_ := set $fixed "proxy" "0.0.0.0:8611" -}}
 {{- $_ := set $fixed "proxy-to" (printf "127.0.0.1:%d" (int .Values.application.port)) -}}
 {{- else if .Values.application.exec -}}
 {{- fail "application.exec needs writers: primary; with writers: all, use application.command" -}}
+{{- else if .Values.dataDir -}}
+{{- fail "dataDir needs writers: primary" -}}
 {{- end -}}
 {{- range $option, $_ := .Values.marmot.options -}}
-{{- if hasKey $fixed $option -}}
+{{- if or (hasKey $fixed $option) (has $option (list "db-path" "data-dir")) -}}
 {{- fail (printf "marmot.options.%s is set by the chart; see values.yaml" $option) -}}
 {{- end -}}
 {{- end -}}
-{{- $defaults := dict "create-db" true "bootstrap-expect" (max 1 (min 3 (int .Values.replicas))) -}}
+{{- $defaults := dict "bootstrap-expect" (max 1 (min 3 (int .Values.replicas))) -}}
+{{- if not .Values.dataDir -}}
+{{- $_ := set $defaults "create-db" true -}}
+{{- end -}}
 {{- if and (eq .Values.writers "primary") .Values.service.trustedProxies -}}
 {{- $_ := set $defaults "proxy-trust" .Values.service.trustedProxies -}}
 {{- end -}}

@@ -1,7 +1,7 @@
 {{- $application := .Values.application }}
 {{- $marmot := .Values.marmot }}
 {{- $image := required "application.image is required" $application.image }}
-{{- $data := dict "name" "data" "mountPath" (dir .Values.database) }}
+{{- $data := dict "name" "data" "mountPath" (dir (.Values.dataDir | default .Values.database)) }}
 {{- $config := dict "name" "marmot-config" "mountPath" "/etc/marmot/marmot.yaml" "subPath" "marmot.yaml" -}}
 apiVersion: apps/v1
 kind: StatefulSet

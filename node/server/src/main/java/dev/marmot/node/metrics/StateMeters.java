@@ -40,6 +40,7 @@ final class StateMeters {
     node();
     conflictArchive();
     primary();
+    directory();
     file("marmot.database", database, "Size of the SQLite file");
     file(
         "marmot.wal",
@@ -112,6 +113,25 @@ final class StateMeters {
         s -> s.getPrimary().getRolledBackRows());
   }
 
+  private void directory() {
+    gauge(
+        "marmot.directory.files",
+        "Files in `--data-dir`, including databases",
+        s -> s.getDirectory().getFiles());
+    gauge(
+        "marmot.directory.databases",
+        "Databases in `--data-dir`",
+        s -> s.getDirectory().getDatabases());
+    gauge(
+        "marmot.directory.size.bytes",
+        "Size of the files in `--data-dir`",
+        s -> s.getDirectory().getBytes());
+    gauge(
+        "marmot.directory.missing.bytes",
+        "Data that this node has yet to write to `--data-dir`",
+        s -> s.getDirectory().getMissingBytes());
+  }
+
   private void conflictArchive() {
     gauge(
         "marmot.conflict.archive.entries",
@@ -180,7 +200,8 @@ final class StateMeters {
   }
 
   private void file(String name, Path file, String description) {
-    Gauge.builder(name + ".size.bytes", file, path -> path.toFile().length())
+    Gauge.builder(
+            name + ".size.bytes", file, path -> path.toFile().isFile() ? path.toFile().length() : 0)
         .description(description)
         .register(registry);
   }

@@ -10,6 +10,7 @@ import dev.marmot.node.replication.Timings.Step;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.CertificateStatus;
+import dev.marmot.proto.v1.DirectoryStatus;
 import dev.marmot.proto.v1.KeyState;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.ShardStatus;
@@ -29,6 +30,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -98,6 +100,23 @@ class MetersTest {
             "marmot_log_leads{log=\"1\"} 0.0",
             "marmot_log_lag{log=\"1\"} 5.0",
             "marmot_member_position{node=\"2\"} 40.0");
+  }
+
+  @Test
+  void directory_isNotMeasuredAsADatabase(@TempDir Path folder) {
+    DirectoryStatus.Builder directory =
+        DirectoryStatus.newBuilder().setFiles(5).setDatabases(2).setBytes(900).setMissingBytes(40);
+    try (Meters own = new Meters(1, "shop", folder, Optional.empty())) {
+      assertThat(
+              own.scrape(STATUS.toBuilder().setDirectory(directory).build(), SHARDS, Map.of())
+                  .lines())
+          .contains(
+              "marmot_directory_files 5.0",
+              "marmot_directory_databases 2.0",
+              "marmot_directory_size_bytes 900.0",
+              "marmot_directory_missing_bytes 40.0",
+              "marmot_database_size_bytes 0.0");
+    }
   }
 
   @Test
