@@ -365,6 +365,48 @@
                     <exclude>org/wildfly/common/function/*</exclude>
                     <exclude>org/wildfly/common/ref/*</exclude>
                     <exclude>org/wildfly/common/rpc/*</exclude>
+                    <!-- Classes that none in use refers to. -->
+                    <exclude>com/google/common/base/Finalizable*</exclude>
+                    <exclude>com/google/common/io/File*</exclude>
+                    <exclude>com/google/common/io/TempFileCreator*</exclude>
+                    <exclude>com/google/common/primitives/Doubles*</exclude>
+                    <exclude>com/google/common/primitives/Floats*</exclude>
+                    <exclude>com/google/common/util/concurrent/*RateLimiter*</exclude>
+                    <exclude>com/google/common/util/concurrent/Atomic*</exclude>
+                    <exclude>com/google/protobuf/*Int??Value*</exclude>
+                    <exclude>com/google/protobuf/Api*</exclude>
+                    <exclude>com/google/protobuf/B*Value*</exclude>
+                    <exclude>com/google/protobuf/DoubleValue*</exclude>
+                    <exclude>com/google/protobuf/Enum*</exclude>
+                    <exclude>com/google/protobuf/FieldMask*</exclude>
+                    <exclude>com/google/protobuf/FloatValue*</exclude>
+                    <exclude>com/google/protobuf/ListValue*</exclude>
+                    <exclude>com/google/protobuf/Method*</exclude>
+                    <exclude>com/google/protobuf/Mixin*</exclude>
+                    <exclude>com/google/protobuf/Option*</exclude>
+                    <exclude>com/google/protobuf/SourceContext*</exclude>
+                    <exclude>com/google/protobuf/StringValue*</exclude>
+                    <exclude>com/google/protobuf/Value*</exclude>
+                    <exclude>io/grpc/InternalChannelz*</exclude>
+                    <exclude>io/grpc/LoadBalancer*</exclude>
+                    <exclude>io/micrometer/core/instrument/logging/*</exclude>
+                    <exclude>io/micrometer/registry/otlp/**/metrics/Sdk*</exclude>
+                    <exclude>io/micrometer/registry/otlp/**/metrics/internal/state/*</exclude>
+                    <exclude>io/netty/channel/ManualIoEventLoop*</exclude>
+                    <exclude>io/netty/handler/codec/compression/*Decompressor*</exclude>
+                    <exclude>io/netty/handler/codec/http/ReadOnly*</exclude>
+                    <exclude>io/netty/handler/codec/http2/AbstractHttp2StreamChannel*</exclude>
+                    <exclude>io/netty/handler/codec/http2/Http2FrameCodec*</exclude>
+                    <exclude>io/netty/handler/codec/http2/Http2Multiplex*</exclude>
+                    <exclude>io/netty/handler/codec/http2/HttpConversionUtil*</exclude>
+                    <exclude>io/netty/handler/ssl/util/*SelfSigned*</exclude>
+                    <exclude>io/netty/handler/traffic/GlobalChannel*</exclude>
+                    <exclude>io/netty/util/collection/Byte*</exclude>
+                    <exclude>io/netty/util/collection/Long*</exclude>
+                    <exclude>io/netty/util/collection/Short*</exclude>
+                    <exclude>org/HdrHistogram/HistogramLog*</exclude>
+                    <exclude>org/snakeyaml/engine/v2/emitter/*</exclude>
+                    <exclude>org/snakeyaml/engine/v2/representer/*</exclude>
                     <!-- Annotations that only compilers read. -->
                     <exclude>android/annotation/**</exclude>
                     <exclude>javax/annotation/**</exclude>
