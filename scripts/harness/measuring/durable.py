@@ -17,7 +17,7 @@ from typing import Iterator, Sequence
 from ..cluster import Cluster, introduce, new_nodes
 from ..failover.operations import Server
 from ..node import Node, free_ports
-from .postgres import Postgres
+from .postgres import Postgres, Session
 from .schema import launcher_of
 from .turns import PRIMARY, Figures, alternate, connect, cpu_seconds, make_primary
 
@@ -26,6 +26,8 @@ CLIENTS = 32
 SECONDS = 4
 READS = 1000
 WRITES = 200
+BULK_COMMITS = 200
+BULK_ROWS = 1000
 PAUSE_SECONDS = 0.002
 READ = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
 WRITE = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"
@@ -38,6 +40,7 @@ class Site:
 
     application: int
     public: int
+    database: str
     nodes: Sequence[Node] = ()
 
 
@@ -120,6 +123,27 @@ def _writes_per_second(port: int) -> float:
     return answers / took
 
 
+def _bulk_rows_per_second(site: Site) -> float:
+    """Until all three servers have the rows. No commit waits for another server."""
+    batches = [[(os.urandom(50).hex(),) for _ in range(BULK_ROWS)] for _ in range(BULK_COMMITS)]
+    with connect(site.database) as db:
+        began = time.monotonic()
+        if isinstance(db, Session):
+            db.execute("SET synchronous_commit = local")
+            for batch in batches:
+                db.copy("note(body)", batch)
+            end = db.execute("SELECT pg_current_wal_lsn()").fetchone()
+            wait(lambda: db.execute("SELECT min(replay_lsn) >= ? FROM pg_stat_replication", end).fetchone()[0],
+                 "the standbys", 60, 0.005)
+        else:
+            for batch in batches:
+                db.execute("BEGIN IMMEDIATE")
+                db.executemany("INSERT INTO note(body) VALUES(?)", batch)
+                db.execute("COMMIT")
+            wait(lambda: all(node.barrier(60) for node in site.nodes), "the standbys", 60)
+        return BULK_COMMITS * BULK_ROWS / (time.monotonic() - began)
+
+
 def _loads(site: Site) -> Figures:
     figures = {f"durable writes/s, {CLIENTS} clients": _writes_per_second(site.public)}
     before = cpu_seconds(site.nodes) if site.nodes else 0
@@ -129,6 +153,7 @@ def _loads(site: Site) -> Figures:
         figures["CPU time of all nodes for such a write, ms"] = 1000 * used / WRITES
         figures["added to a read, p50, ms"] = (_median_millis(site.public, READ, READS)
                                                - _median_millis(site.application, READ, READS))
+    figures["bulk inserts/s"] = _bulk_rows_per_second(site)
     return figures
 
 
@@ -143,7 +168,7 @@ def _marmot(stack: contextlib.ExitStack, home: str, jar: str | None) -> Site:
         stack.enter_context(_application(application, node.db))
     stack.enter_context(Cluster(nodes)).start()
     make_primary(nodes[0])
-    return Site(ports[0], ports[1], nodes)
+    return Site(ports[0], ports[1], nodes[0].db, nodes)
 
 
 def _directory(stack: contextlib.ExitStack, home: str) -> Site:
@@ -154,9 +179,10 @@ def _directory(stack: contextlib.ExitStack, home: str) -> Site:
     nodes[0].options += [f"--proxy=127.0.0.1:{public}", f"--proxy-to=127.0.0.1:{application}"]
     nodes[0].data.mkdir()
     nodes[0].create(SCHEMA)
-    stack.enter_context(_application(application, shutil.move(nodes[0].db, nodes[0].data)))
+    database = str(shutil.move(nodes[0].db, nodes[0].data))
+    stack.enter_context(_application(application, database))
     stack.enter_context(Cluster(nodes)).start()
-    return Site(application, public, nodes)
+    return Site(application, public, database, nodes)
 
 
 def run(home: str, options: argparse.Namespace) -> None:
@@ -171,7 +197,7 @@ def run(home: str, options: argparse.Namespace) -> None:
             server = stack.enter_context(Postgres(SCHEMA, synchronous=True)).servers[0]
             port, = free_ports(1)
             stack.enter_context(_application(port, server.db))
-            sites["PostgreSQL"] = Site(port, port)
+            sites["PostgreSQL"] = Site(port, port, server.db)
         for site in sites.values():
             _loads(site)
         alternate(sites, options.rounds, _loads)

@@ -30,12 +30,23 @@ public final class Bench {
     Rig writers = new Rig(new LocalCluster(folder, progress, options.tls()), folder, options);
     Rig primary = new Rig(new LocalCluster(second, progress, options.tls()), second, options);
     ProxiedCluster proxied = new ProxiedCluster(primary.cluster());
-    AtEnd end = new AtEnd(() -> end(writers.cluster(), proxied, folder));
+    DirectoryCosts directory = new DirectoryCosts(folder, options, progress);
+    AtEnd end =
+        new AtEnd(
+            () -> {
+              directory.close();
+              end(writers.cluster(), proxied, folder);
+            });
     try {
       Optional<Steal> before = Steal.now();
       List<Measurement> found = new ArrayList<>(withWriters(writers));
       writers.cluster().close();
       found.addAll(withPrimary(primary, proxied));
+      proxied.close();
+      if (options.scenarios().contains(Scenario.DIRECTORY)) {
+        announce(Scenario.DIRECTORY);
+        found.addAll(directory.measure());
+      }
       if (before.isPresent()) {
         found.add(stolen(before.get()));
       }
@@ -47,7 +58,7 @@ public final class Bench {
 
   private List<Scenario> chosen(boolean needsPrimary) {
     return options.scenarios().stream()
-        .filter(one -> one.needsPrimary() == needsPrimary)
+        .filter(one -> one != Scenario.DIRECTORY && one.needsPrimary() == needsPrimary)
         .sorted()
         .toList();
   }
@@ -142,7 +153,8 @@ public final class Bench {
       case RESTART -> Processes.restart(rig);
       case CATCHUP -> Loads.catchUp(rig);
       case JOIN -> Processes.join(rig);
-      case PROXY, FAILOVER -> throw new IllegalArgumentException(scenario + " needs a primary");
+      case PROXY, FAILOVER, DIRECTORY ->
+          throw new IllegalArgumentException(scenario + " needs a primary");
     };
   }
 

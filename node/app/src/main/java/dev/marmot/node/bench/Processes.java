@@ -165,6 +165,11 @@ final class Processes {
     return status(pid).stream().mapToDouble(lines -> number(lines, "VmRSS") / KIB).findAny();
   }
 
+  /** A number in what Linux says of a node, such as Threads. */
+  static double statusNumber(LocalNode node, String name) throws IOException {
+    return number(status(node.process().pid()).orElseThrow(), name);
+  }
+
   /** What Linux says of a process; empty elsewhere. */
   private static Optional<List<String>> status(long pid) throws IOException {
     Path file = Path.of("/proc", Long.toString(pid), "status");

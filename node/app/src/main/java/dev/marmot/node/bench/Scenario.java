@@ -31,7 +31,9 @@ public enum Scenario {
   /** What the HTTP proxy adds to reads and writes, and what a large upload costs. */
   PROXY,
   /** The pause of writes when the primary hands over, and when it falls silent. */
-  FAILOVER;
+  FAILOVER,
+  /** What {@code --data-dir} costs, on clusters of its own. Runs only if it is named. */
+  DIRECTORY;
 
   /** Whether it runs on the second cluster, which has a primary and proxies. */
   boolean needsPrimary() {

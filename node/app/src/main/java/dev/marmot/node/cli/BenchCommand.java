@@ -43,7 +43,10 @@ final class BenchCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Parameters(paramLabel = "SCENARIO", description = "Scenarios to run: ${COMPLETION-CANDIDATES}.")
+  @Parameters(
+      paramLabel = "SCENARIO",
+      description =
+          "Scenarios to run: ${COMPLETION-CANDIDATES}. Default: all but directory, which needs 8 GiB of disk.")
   private List<Scenario> scenarios = new ArrayList<>();
 
   @Option(
@@ -72,7 +75,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--rows",
       paramLabel = "N",
       defaultValue = "100000",
-      description = "Rows per bulk load, 1000 to 10000000; default 100000.")
+      description = "Rows per bulk load, and files of directory, 1000 to 10000000; default 100000.")
   private int rows;
 
   @Option(
@@ -279,7 +282,9 @@ final class BenchCommand implements Callable<Integer> {
     return new BenchOptions(
         Optional.ofNullable(directory)
             .map(place -> runs == 1 && sweep == null ? place : place.resolve("cluster" + clusters)),
-        scenarios.isEmpty() ? EnumSet.allOf(Scenario.class) : EnumSet.copyOf(scenarios),
+        scenarios.isEmpty()
+            ? EnumSet.complementOf(EnumSet.of(Scenario.DIRECTORY))
+            : EnumSet.copyOf(scenarios),
         nodes,
         shards,
         rowBytes,

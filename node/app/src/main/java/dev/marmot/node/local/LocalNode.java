@@ -50,11 +50,13 @@ public final class LocalNode implements AutoCloseable {
         List.of(
             "run",
             "--node-id=" + id,
-            "--db-path=" + folder.database(id),
             "--raft-path=" + folder.nodeDirectory(id).resolve("raft"),
             "--bind=" + ports.raft(id),
             "--bind-pane=" + pane,
             "--cluster=local"));
+    if (options.stream().noneMatch(option -> option.startsWith("--data-dir="))) {
+      command.add("--db-path=" + folder.database(id));
+    }
     command.addAll(options);
     PaneClient client = PaneClient.open(pane, AuthKey.NONE);
     try {
