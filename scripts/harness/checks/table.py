@@ -93,7 +93,7 @@ CHECKS = (
           [Run(CAMPAIGNS, 2400, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
-          [Run(CI, 70, "membership restarts --seed 1"), Run(CAMPAIGNS, 900)]),
+          [Run(CI, 100, "membership restarts backups --seed 1"), Run(CAMPAIGNS, 900)]),
     Check("directory-rules", "the simulation of a directory fails without each of its rules",
           "mvn -B package -pl node/directory -am -Dtest=DirectorySimulationTest", BUILD,
           [Run(EXTENDED, 180)]),

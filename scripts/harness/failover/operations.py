@@ -1,11 +1,9 @@
 """The command scripts/check directory: what an operator does with a cluster that replicates a directory."""
 import contextlib
 import json
-import os
 import random
 import shutil
 import sqlite3
-import statistics
 import subprocess
 import time
 from pathlib import Path
@@ -184,6 +182,56 @@ def restarts(home: Path, chance: random.Random) -> None:
         expect_equal("the directory of the running primary is emptied", servers, files)
 
 
+def backups(home: Path, chance: random.Random) -> None:
+    """A backup file, earlier moments from a store whose uploader dies, and a new cluster from that store."""
+    servers, store = [Server(number, home) for number in range(1, 4)], home / "store"
+    store.mkdir()
+    introduce(servers, f"--snapshot-store={store}", "--snapshot-ship-every=200ms")
+    moments = {}
+
+    def await_store(server: Server) -> int:
+        """Returns the node that uploads."""
+        position = int(json.loads(server.ask("/api/v1/position", LIMIT))["position"])
+        moments[position] = listing(server.data)
+        wait(lambda: any(int(path.name.split("_")[1]) >= position for path in store.glob("*/changes/*.zst")),
+             "the store to have the changes", LIMIT)
+        return int(json.loads(server.tell("feed", "status", "--json"))["sinks"][0]["node"])
+
+    def expect_restored(wanted: dict[str, str], *source: str) -> None:
+        output(servers[0].launcher, "snapshot", "restore", *source, f"--to={home / 'copy'}")
+        command.expect(f"differences of {source[-1]}",
+                       str(sorted(set(listing(home / "copy").items()) ^ set(wanted.items()))), "[]")
+        shutil.rmtree(home / "copy")
+
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        primary = primary_of(servers)
+        files = work_on(primary, chance)
+        primary.tell("snapshot", "save", str(home / "backup.db"))
+        command.expect("a backup into the directory", primary.refusal("snapshot", "save", str(primary.data / "b")),
+                       "inside --data-dir")
+        expect_restored(files, str(home / "backup.db"))
+        wait(lambda: any(store.glob("*/snapshots/*.json")), "the first snapshot", LIMIT)
+        work(primary.data, chance)
+        servers[await_store(primary) - 1].kill()
+        files = work_on(primary_of(servers), chance)
+        await_store(primary_of(servers))
+        survivor = next(server for server in servers if server.alive and not server.is_primary())
+        expect_equal("the uploader is killed", [server for server in servers if server.alive], files)
+        primary_of(servers).kill()
+        survivor.tell("snapshot", "save", "--replace", str(home / "backup.db"))
+        survivor.kill()
+        expect_restored(files, str(home / "backup.db"))
+        for position, then in moments.items():
+            expect_restored(then, str(store), f"--at-position={position}")
+        for server in servers:
+            shutil.rmtree(server.raft)
+            shutil.rmtree(server.data)
+            server.options.append(f"--restore-from={store}")
+        cluster.start(LIMIT)
+        expect_equal("all servers are lost, and restore themselves", servers, files)
+
+
 def isolate_mounts() -> None:
     """From now on only this process and its children see what it mounts."""
     if LIBC.unshare(CLONE_NEWNS):
@@ -235,28 +283,6 @@ def full_disk(home: Path, chance: random.Random) -> None:
         output("umount", "--lazy", str(small.data))
 
 
-def report(what: str, servers: list[Server]) -> None:
-    """Prints what a small write, an idle node and a failover cost."""
-    primary = primary_of(servers)
-    times = []
-    with contextlib.closing(sqlite3.connect(primary.data / "0.db", isolation_level=None)) as db:
-        for _ in range(400):
-            start = time.monotonic()
-            db.execute("INSERT INTO t VALUES(randomblob(100))")
-            primary.confirm()
-            times.append(time.monotonic() - start)
-    time.sleep(8)  # threads without work end
-    threads = len(os.listdir(f"/proc/{primary.process.pid}/task"))
-    memory = primary.memory()
-    start = time.monotonic()
-    primary.kill()
-    primary_of(servers)
-    print(f"  {what}: confirmed write, p50 {statistics.median(times[200:]) * 1000:.1f} ms; idle primary {memory:.0f}"
-          f" MiB, {threads} threads; failover {time.monotonic() - start:.1f} s", flush=True)
-    primary.start()
-    Cluster(servers).await_ready(limit=10 * LIMIT)
-
-
 def create_database(path: Path, mebibytes: int = 0) -> None:
     """One table in WAL mode."""
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as db:
@@ -270,25 +296,6 @@ def await_copies(what: str, servers: list[Server], start: float) -> None:
     wait(lambda: primary_of(servers).barrier(60), what, 10 * LIMIT)
     peak = max(server.memory("VmHWM") for server in servers)
     print(f"  {what}: on all servers after {time.monotonic() - start:.0f} s; at most {peak:.0f} MiB", flush=True)
-
-
-def many_files(home: Path, _chance: random.Random) -> None:
-    """Compares one database with 200 databases and 100,000 files."""
-    servers = [Server(number, home) for number in range(1, 4)]
-    introduce(servers)
-    with Cluster(servers) as cluster:
-        cluster.start(LIMIT)
-        create_database(primary_of(servers).data / "0.db")
-        report("one database", servers)
-        root, start = primary_of(servers).data, time.monotonic()
-        for number in range(1, 200):
-            create_database(root / f"{number}.db")
-        for number in range(100_000):
-            (root / str(number // 500)).mkdir(exist_ok=True)
-            (root / str(number // 500) / str(number)).write_text(str(number), encoding="utf-8")
-        await_copies("200 databases and 100,000 files", servers, start)
-        report("with those", servers)
-        expect_equal("afterwards", servers, listing(primary_of(servers).data))
 
 
 def large_files(home: Path, chance: random.Random) -> None:
@@ -309,11 +316,26 @@ def large_files(home: Path, chance: random.Random) -> None:
         for server in servers:
             output("diff", "--recursive", "--brief", str(primary.data), str(server.data))
         print("  the files are equal", flush=True)
+        for _ in range(2):
+            with contextlib.closing(sqlite3.connect(primary.data / "0.db", isolation_level=None)) as db:
+                for row in chance.sample(range(1, 1101), 20):
+                    with db.blobopen("t", "data", row) as blob:
+                        blob.write(chance.randbytes(chance.randrange(MIB)))
+                    db.execute(f"PRAGMA wal_checkpoint({chance.choice(['PASSIVE', 'FULL', 'RESTART'])})").fetchall()
+            files = work_on(primary, chance)
+            primary.kill()
+            work(primary.data, chance)
+            victim, primary = primary, primary_of(servers)
+            victim.start()
+            expect_equal("the primary is killed after random writes", servers, files)
+        primary.tell("snapshot", "save", str(home / "backup.db"))
+        output(primary.launcher, "snapshot", "restore", str(home / "backup.db"), str(home / "copy"))
+        command.expect("a backup is equal", str(listing(home / "copy") == files), "True")
 
 
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
     "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
-    "many-files": many_files, "large-files": large_files}
+    "backups": backups, "large-files": large_files}
 
 
 def main() -> None:

@@ -38,8 +38,8 @@ function questions(asked, act, close) {
     case "sink": return [`Replay or remove the sink ${asked.sink}?`, "A replay delivers a snapshot of all rows, then new changes. Events already delivered are kept.",
       [["Replay", "main", run("Replay started.", `/api/v1/feed/replay?name=${asked.sink}&from=snapshot`)],
         ["Remove", "danger", run("Sink removed.", `/api/v1/feed/remove?name=${asked.sink}`)]]];
-    case "verify": return ["Verify that all nodes have the same rows?", "Verification reads every row on every node. Writes continue meanwhile.",
-      [["Verify", "main", () => { close(); act((found) => found.report.equal ? `All nodes have the same ${count(found.report.rows)} rows.` : "Nodes differ or did not answer. Run marmot verify for details.",
+    case "verify": return ["Verify that all nodes have the same data?", "Verification reads all data on every node. Writes continue meanwhile.",
+      [["Verify", "main", () => { close(); act((found) => found.report.equal ? `All nodes have the same ${found.report.directory ? `${count(found.report.files)} files` : `${count(found.report.rows)} rows`}.` : "Nodes differ or did not answer. Run marmot verify for details.",
         (tell) => work("/api/v1/verify", tell)); }]]];
     default: return [`Choose the leader of ${asked.log.name}`, "The node keeps the leadership until it fails or you rebalance.",
       asked.members.map((member) => {
@@ -164,11 +164,12 @@ function App() {
   const started = status.members.length > 0;
   const hasData = started && status.database !== ""; // a witness and a node with a directory have none
   const mayOnData = (role) => may(role) && hasData;
+  const mayOnFiles = (role) => may(role) && (hasData || Boolean(status.directory?.path));
   return h("main", { class: live ? "" : "stale" },
     h("div", { class: "top" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Marmot"),
       h("span", { class: "cluster" }, status.cluster.replace(/ \(.*/, ""), ` · connected to ${name(status.node)} · version ${status.version}`),
-      h("nav", {}, mayOnData("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
-        mayOnData("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
+      h("nav", {}, mayOnFiles("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
+        mayOnFiles("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
         session.csrfToken && h("button", { id: "logout", onClick: () => act("", () => ask("POST", "/logout").then(() => setStranger(true))) },
           `Log out ${session.user}`))),
     h(Verdict, { status, live }),

@@ -65,17 +65,23 @@ final class BlockFetcher {
   Optional<ByteString> take(FileEntry entry, Manifest.Missing block) {
     ByteString data = received.get(block.hash());
     if (data == null && wantedBytes < MOST_BYTES && wantedBlocks < MOST_BLOCKS) {
-      int last = wanted.getFilesCount() - 1;
-      (last >= 0 && wanted.getFilesBuilder(last).getEntry().equals(entry)
-              ? wanted.getFilesBuilder(last)
-              : wanted.addFilesBuilder().setEntry(entry))
-          .addBlocksBuilder()
-          .setNumber(block.number())
-          .setHash(block.hash());
-      wantedBytes += Math.min(entry.getLength(), entry.getBlockSize());
+      wantedBytes += want(wanted, entry, block.number(), block.hash());
       wantedBlocks++;
     }
     return Optional.ofNullable(data);
+  }
+
+  /** Adds a block to a request; returns its size at most. */
+  static long want(
+      DirectoryBlocksRequest.Builder request, FileEntry entry, long number, ByteString hash) {
+    int last = request.getFilesCount() - 1;
+    (last >= 0 && request.getFilesBuilder(last).getEntry().equals(entry)
+            ? request.getFilesBuilder(last)
+            : request.addFilesBuilder().setEntry(entry))
+        .addBlocksBuilder()
+        .setNumber(number)
+        .setHash(hash);
+    return Math.min(entry.getLength(), entry.getBlockSize());
   }
 
   /** Asks for the blocks that were wanted since the last time. */

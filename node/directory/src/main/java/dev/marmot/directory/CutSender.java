@@ -47,6 +47,7 @@ final class CutSender {
             .setTerm(state.getTerm())
             .setNumber(state.getCuts() + 1)
             .setNode(parts.options().self())
+            .setMillis(System.currentTimeMillis())
             .setId(id);
     this.turn = Math.floorMod(state.getCuts(), Short.MAX_VALUE);
     if (written.isOnePiece()) {

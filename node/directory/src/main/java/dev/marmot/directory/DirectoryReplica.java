@@ -2,6 +2,8 @@ package dev.marmot.directory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
+import dev.marmot.proto.v1.DirectoryBlocksReply;
+import dev.marmot.proto.v1.DirectoryBlocksRequest;
 import dev.marmot.proto.v1.DirectoryCheck;
 import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.DirectoryState;
@@ -16,6 +18,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private static final long STATUS_MILLIS = 5_000;
   private static final int MOST_WARNINGS = 20;
+  private static final String MANIFEST = "manifest.db";
   private static final Duration VERIFY = Duration.ofHours(6);
 
   private final DirectoryOptions options;
@@ -79,7 +83,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     this.options = options;
     this.wake = wake;
     this.tree = new FileTree(options.root(), options.excluded());
-    this.manifest = new Manifest(Files.createDirectories(options.home()).resolve("manifest.db"));
+    this.manifest = new Manifest(Files.createDirectories(options.home()).resolve(MANIFEST));
     this.watcher = new TreeWatcher(tree, manifest, options.home().resolve("marker"));
     this.aside = new UnseenFiles(tree, options.home());
     Optional<String> starting = Optional.of("it is checking its files");
@@ -93,7 +97,10 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
             Optional.empty(),
             starting,
             List.of(),
-            DirectoryStatus.newBuilder().setPath(options.root().toString()).build());
+            DirectoryStatus.newBuilder()
+                .setPath(options.root().toString())
+                .setRaftDirectory(options.home().toString())
+                .build());
   }
 
   /** The Raft logs are open; the next step begins to replicate. */
@@ -106,11 +113,43 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   public Map<String, PeerHandler> handlers() {
     return Map.ofEntries(
         DirectoryCalls.REPORT.atOnce(request -> report),
-        DirectoryCalls.BLOCKS.by(request -> ask(() -> BlockFetcher.give(tree, request))),
+        DirectoryCalls.BLOCKS.by(this::blocks),
         DirectoryCalls.MANIFEST.by(
             request -> ask(() -> Objects.requireNonNull(export).give(request))),
         DirectoryCalls.VERIFY.by(
             request -> ask(this::beginVerification).thenCompose(Verification::result)));
+  }
+
+  private CompletableFuture<DirectoryBlocksReply> blocks(DirectoryBlocksRequest request) {
+    return ask(() -> BlockFetcher.give(tree, request));
+  }
+
+  /** The lowest position after which {@link #cutsAfter} can read. Call once it has started. */
+  public long oldestPosition() {
+    return retention.needed(Objects.requireNonNull(host).logs());
+  }
+
+  /** Call once it has started. */
+  public CutCursor cutsAfter(long position) {
+    return new CutCursor(Objects.requireNonNull(host).logs(), retention, position);
+  }
+
+  /**
+   * Begins a backup in an empty file, of all that this node knows to be committed. Call once the
+   * cluster has files.
+   */
+  public OnlineBackup backUp(Path file) throws IOException {
+    CutCursor cuts = cutsAfter(-1);
+    try {
+      return new OnlineBackup(
+          BackupFile.begin(file, options.home().resolve(MANIFEST)),
+          cuts,
+          Objects.requireNonNull(host).logs().committed(LogId.ORDER),
+          this::blocks);
+    } catch (IOException | RuntimeException e) {
+      cuts.close();
+      throw e;
+    }
   }
 
   private <T> CompletableFuture<T> ask(Request<T> request) {
@@ -201,7 +240,12 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
               .toList();
       if (countedAt != state.getCuts() || totals.getMissingBytes() > 0 || problem.isPresent()) {
         countedAt = state.getCuts();
-        totals = manifest.totals().setPath(totals.getPath()).build();
+        totals =
+            manifest
+                .totals()
+                .setPath(totals.getPath())
+                .setRaftDirectory(totals.getRaftDirectory())
+                .build();
       }
     }
     primary = present.primary();

@@ -9,16 +9,23 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Tells the Raft logs what this node no longer needs, and lets them skip what it has. */
 final class LogRetention {
   private static final long EVERY_MILLIS = 1_000;
 
   private final Map<LogId, Skip> skips = new ConcurrentHashMap<>();
+  private final Set<CutCursor> readers = ConcurrentHashMap.newKeySet();
+
+  /** A state that is released once all readers have passed it. */
+  private @Nullable DirectoryState held;
+
   private long releaseAt;
   private long released = -1;
   private Optional<DirectoryState> restored = Optional.empty();
@@ -33,6 +40,11 @@ final class LogRetention {
       former.allowed().cancel(false);
     }
     return skip.allowed();
+  }
+
+  /** The logs keep what these have yet to read. Thread-safe. */
+  Set<CutCursor> readers() {
+    return readers;
   }
 
   /** The lowest position from which the logs can be followed. */
@@ -109,9 +121,12 @@ final class LogRetention {
     return needed(parts.host().logs()) <= position;
   }
 
-  private void release(ReplicaParts parts, DirectoryState state) {
-    if (state.getPosition() > released) {
-      parts.manifest().sync();
+  private void release(ReplicaParts parts, DirectoryState newest) {
+    long read = readers.stream().mapToLong(CutCursor::needsAfter).reduce(Long.MAX_VALUE, Math::min);
+    DirectoryState state = held == null || newest.getPosition() <= read ? newest : held;
+    held = state.getPosition() <= read ? newest : state;
+    parts.manifest().sync(); // also for what a standby reports as restored
+    if (state.getPosition() <= read && state.getPosition() > released) {
       released = state.getPosition();
       OrderedLogs logs = parts.host().logs();
       raise(logs, LogId.ORDER, released + 1);

@@ -306,7 +306,7 @@ final class Manifest implements AutoCloseable {
     }
   }
 
-  private static void check(FileChange change) {
+  static void check(FileChange change) {
     FileEntry entry = change.getEntry();
     boolean sized = entry.getBlockSize() > 0 && entry.getBlockSize() <= FileBlocks.FILE_BLOCK_BYTES;
     if (!FileTree.isSafe(entry.getPath())

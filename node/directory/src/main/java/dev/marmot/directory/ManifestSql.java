@@ -12,11 +12,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.sqlite.SQLiteConfig;
 
 /** The connection to a manifest, with its prepared statements. A write begins a transaction. */
 final class ManifestSql implements AutoCloseable {
-  private final Path file;
+  private final UnaryOperator<String> explained;
   private final Connection connection;
   private final Map<String, PreparedStatement> statements = new HashMap<>();
   private boolean writing;
@@ -27,24 +28,45 @@ final class ManifestSql implements AutoCloseable {
     T read(ResultSet row) throws SQLException, InvalidProtocolBufferException;
   }
 
+  /** To a node's own manifest. */
   ManifestSql(Path file) {
-    this.file = file;
-    SQLiteConfig config = new SQLiteConfig();
-    config.setJournalMode(SQLiteConfig.JournalMode.WAL);
-    config.setSynchronous(SQLiteConfig.SynchronousMode.NORMAL);
+    this(
+        file,
+        withWal(),
+        why ->
+            "cannot use the manifest %s: %s; free space on its disk, or if it is damaged, stop this node and delete it"
+                .formatted(file, why));
+  }
+
+  /**
+   * @param explained turns SQLite's message into one for the operator
+   */
+  ManifestSql(Path file, SQLiteConfig config, UnaryOperator<String> explained) {
+    this.explained = explained;
     config.setGetGeneratedKeys(false);
     try {
       this.connection = config.createConnection(DatabaseFiles.url(file));
     } catch (SQLException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
+  }
+
+  private static SQLiteConfig withWal() {
+    SQLiteConfig config = new SQLiteConfig();
+    config.setJournalMode(SQLiteConfig.JournalMode.WAL);
+    config.setSynchronous(SQLiteConfig.SynchronousMode.NORMAL);
+    return config;
+  }
+
+  private ManifestException failure(Exception cause) {
+    return new ManifestException(explained.apply(String.valueOf(cause.getMessage())), cause);
   }
 
   void execute(String sql) {
     try (Statement statement = connection.createStatement()) {
       statement.executeUpdate(sql);
     } catch (SQLException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
   }
 
@@ -71,7 +93,7 @@ final class ManifestSql implements AutoCloseable {
       }
       return prepare(sql, values).executeUpdate();
     } catch (SQLException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
   }
 
@@ -83,7 +105,7 @@ final class ManifestSql implements AutoCloseable {
       }
       return found;
     } catch (SQLException | InvalidProtocolBufferException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
   }
 
@@ -100,7 +122,7 @@ final class ManifestSql implements AutoCloseable {
       connection.setAutoCommit(true);
       writing = false;
     } catch (SQLException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
   }
 
@@ -110,7 +132,7 @@ final class ManifestSql implements AutoCloseable {
     try {
       connection.close();
     } catch (SQLException e) {
-      throw new ManifestException(file, e);
+      throw failure(e);
     }
   }
 }

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.Cut;
 import dev.marmot.proto.v1.CutPiece;
 import dev.marmot.proto.v1.FileChange;
+import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
@@ -41,6 +42,18 @@ final class Pieces {
     return CutPiece.parseFrom(Zstd.decompress(frame, (int) size));
   }
 
+  /** What a place of the order log holds; an empty item for Raft's own entries. */
+  static OrderItem itemOf(OrderedLogs.Read read) throws IOException {
+    if (!(read instanceof OrderedLogs.Entry entry)) {
+      return OrderItem.getDefaultInstance();
+    }
+    OrderLogEntry parsed = OrderLogEntry.parseFrom(entry.bytes());
+    if (parsed.getFormat() > CutSender.FORMAT) {
+      throw new IOException("the order log has an entry of a newer version; upgrade this node");
+    }
+    return parsed.getItemsList().stream().findFirst().orElse(OrderItem.getDefaultInstance());
+  }
+
   /** Where the pieces of a cut at this position are, in their order. */
   static List<Manifest.Source> of(Cut cut, long position) {
     return cut.getPiecesCount() == 0
@@ -61,15 +74,20 @@ final class Pieces {
 
   /** Empty while the log cannot be read there. */
   Optional<CutPiece> read(Manifest.Source source) throws IOException {
+    Optional<ByteString> packed = packed(source);
+    return packed.isEmpty() ? Optional.empty() : Optional.of(unpack(packed.get()));
+  }
+
+  /** The same, as the log has it. */
+  Optional<ByteString> packed(Manifest.Source source) throws IOException {
     LogId log = new LogId(source.log());
     if (!(logs.read(log, source.index()) instanceof OrderedLogs.Entry entry)) {
       return Optional.empty();
     }
     return Optional.of(
-        unpack(
-            log.isOrderLog()
-                ? OrderLogEntry.parseFrom(entry.bytes()).getItems(0).getCut().getInlinePiece()
-                : entry.bytes()));
+        log.isOrderLog()
+            ? OrderLogEntry.parseFrom(entry.bytes()).getItems(0).getCut().getInlinePiece()
+            : entry.bytes());
   }
 
   /** Empty while the log cannot be read there. */

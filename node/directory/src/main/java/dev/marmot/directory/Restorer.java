@@ -214,9 +214,7 @@ final class Restorer {
     }
     if (complete) {
       file.truncate(entry.getLength());
-      Files.setLastModifiedTime(
-          place, FileTime.from(entry.getModifiedNanos(), TimeUnit.NANOSECONDS));
-      setMode(place, entry.getMode());
+      setMetadata(place, entry);
       manifest.restored(item.id(), FileStat.of(place).stamp());
     }
   }
@@ -265,7 +263,13 @@ final class Restorer {
     return place;
   }
 
-  private static void setMode(Path path, int mode) throws IOException {
+  /** Gives a file the time and the permissions of its entry. */
+  static void setMetadata(Path file, FileEntry entry) throws IOException {
+    Files.setLastModifiedTime(file, FileTime.from(entry.getModifiedNanos(), TimeUnit.NANOSECONDS));
+    setMode(file, entry.getMode());
+  }
+
+  static void setMode(Path path, int mode) throws IOException {
     Files.setAttribute(path, "unix:mode", mode & 0777);
   }
 }

@@ -134,10 +134,11 @@ final class Roles implements Closeable {
     if (read instanceof OrderedLogs.Unavailable) {
       return false;
     }
-    OrderItem item =
-        read instanceof OrderedLogs.Entry entry ? itemOf(entry) : OrderItem.getDefaultInstance();
+    OrderItem item = Pieces.itemOf(read);
     DirectoryState next =
-        Acceptance.after(before, item, parts.options()).toBuilder().setPosition(position).build();
+        Acceptance.after(before, item, parts.options().leftOut()).toBuilder()
+            .setPosition(position)
+            .build();
     if (next.getCuts() == before.getCuts()) {
       if (next.getTerm() != before.getTerm()) {
         endPrimary();
@@ -152,14 +153,6 @@ final class Roles implements Closeable {
       return mayChangeManifest() && apply(item.getCut(), next);
     }
     return true;
-  }
-
-  private static OrderItem itemOf(OrderedLogs.Entry entry) throws IOException {
-    OrderLogEntry parsed = OrderLogEntry.parseFrom(entry.bytes());
-    if (parsed.getFormat() > CutSender.FORMAT) {
-      throw new IOException("the order log has an entry of a newer version; upgrade this node");
-    }
-    return parsed.getItemsList().stream().findFirst().orElse(OrderItem.getDefaultInstance());
   }
 
   private boolean apply(Cut cut, DirectoryState next) throws IOException {

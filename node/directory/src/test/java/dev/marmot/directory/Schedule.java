@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -40,6 +41,12 @@ final class Schedule {
   private final Map<Integer, Set<String>> planted = new HashMap<>();
 
   private Run run = new Run(new TreeMap<>());
+
+  /** All states of all runs; each backup must be one. */
+  private final Set<SortedMap<String, String>> states = new HashSet<>();
+
+  private final Map<TestCluster.Node, OnlineBackup> backups = new HashMap<>();
+  private int restored;
   private TestCluster.@Nullable Node running;
 
   /** The time for which the application runs on one node. */
@@ -81,7 +88,10 @@ final class Schedule {
     for (int step = 0; step < STEPS; step++) {
       step(cluster.node(1 + chance.nextInt(3)));
       supervise();
+      states.add(run.states.get(run.states.size() - 1));
     }
+    backups.values().forEach(OnlineBackup::close);
+    assertThat(restored > 0 || !cluster.leftOut.isEmpty()).as("a backup was made").isTrue();
     stopApplication();
     cluster.startWith(finalPrimary());
     supervise();
@@ -154,9 +164,38 @@ final class Schedule {
       if (after.getTerm() == before.getTerm() && after.getCuts() > before.getCuts()) {
         assertThat(after.getWriter()).as("the author of a cut").isEqualTo(after.getPrimary());
       }
+      backUp(node);
     } else {
       fault(node, what);
     }
+  }
+
+  /** A backup follows all rules, so it would fail any mutation for the wrong reason. */
+  private void backUp(TestCluster.Node node) throws IOException {
+    Path file = node.home.resolve("backup");
+    OnlineBackup backup = backups.get(node);
+    if (backup == null) {
+      if (cluster.leftOut.isEmpty()
+          && node.isCandidate()
+          && node.view().state().getCuts() > 0
+          && chance.nextInt(30) == 0) {
+        Files.deleteIfExists(file);
+        backups.put(node, node.replica().backUp(file));
+      }
+      return;
+    }
+    try {
+      if (backup.step().isEmpty()) {
+        return;
+      }
+      Path copy = node.home.resolve("restored" + restored++);
+      BackupTest.restore(file, copy);
+      assertThat(states).as("the states, with that of a backup").contains(Listing.of(copy, sqlite));
+    } catch (IOException e) {
+      assertThat(e).hasMessageContaining("no longer hold the changes");
+    }
+    backup.close();
+    backups.remove(node);
   }
 
   private void fault(TestCluster.Node node, int what) throws IOException {
@@ -167,6 +206,7 @@ final class Schedule {
       if (node.equals(running)) {
         stopApplication();
       }
+      Optional.ofNullable(backups.remove(node)).ifPresent(OnlineBackup::close);
       node.stop();
     } else if (what == 199 && isStandbyOfThree(node)) {
       plant(node);

@@ -28,6 +28,7 @@ import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.reset.ReturningRows;
 import dev.marmot.node.runtime.LongWork;
+import dev.marmot.node.snapshot.DatabaseBackups;
 import dev.marmot.node.snapshot.Recovery;
 import dev.marmot.node.snapshot.SnapshotDonor;
 import dev.marmot.node.snapshot.SnapshotSaver;
@@ -54,7 +55,6 @@ import dev.marmot.sqlite.store.ConflictRetention;
 import dev.marmot.sqlite.store.SchemaView;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
-import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -363,7 +363,8 @@ final class Assembly {
 
   private SnapshotSaver saver(Replicator replicator) {
     return parts.add(
-        new SnapshotSaver(self.toString(), Version.current(), replicator, Clock.systemUTC(), work));
+        new SnapshotSaver(
+            self.toString(), new DatabaseBackups(replicator, Version.current()), work));
   }
 
   /**

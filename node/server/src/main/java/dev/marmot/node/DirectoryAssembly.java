@@ -6,6 +6,7 @@ import dev.marmot.node.control.handler.DirectoryControl;
 import dev.marmot.node.control.handler.DirectoryData;
 import dev.marmot.node.control.handler.MemberHealth;
 import dev.marmot.node.directory.ReplicatedDirectory;
+import dev.marmot.node.feed.DirectoryArchive;
 import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.MembershipCalls;
@@ -43,7 +44,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     RaftNode raft =
         member.openRaft(
             handlers,
-            directory.listener(),
+            directory.replica(),
             directory::hasTakenPart,
             node -> directory.removed().contains(node));
     BulkLinks links =
@@ -54,8 +55,17 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     parts.add(directory::stop); // before the logs that it reads and proposes to
     Meters meters = member.meters();
     Primaries primaries = availability.start(raft, member.format, meters);
-    member.takePart(raft, () -> directory.start(raft, links::to, availability::applicationRuns));
-    DirectoryData data = new DirectoryData(raft, directory, primaries, availability);
+    DirectoryArchive archive =
+        parts.add(
+            new DirectoryArchive(
+                config, directory.replica(), directory.backups(), raft, member.dealer));
+    member.takePart(
+        raft,
+        () -> {
+          directory.start(raft, links::to, availability::applicationRuns);
+          archive.start();
+        });
+    DirectoryData data = new DirectoryData(raft, directory, primaries, availability, archive);
     HistoryRecorder history = new HistoryRecorder(config.self());
     MemberHealth health = member.watch(raft, data, history);
     availability.tryRelease(raft, member.latePeers.join(), member.directory);

@@ -44,6 +44,7 @@ final class MemberAssembly {
   final NodeDirectory directory;
   final MemberStart start;
   final ClusterFormat format;
+  final TurnDealer dealer;
 
   // Other nodes may call before these exist.
   final CompletableFuture<RaftNode> lateRaft = new CompletableFuture<>();
@@ -72,6 +73,7 @@ final class MemberAssembly {
     this.start = MemberStart.prepare(config, directory, progress);
     progress.accept("opening the raft logs");
     this.format = new ClusterFormat(start.identity().getFormat(), directory::format);
+    this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft);
     this.first = new FirstStart(start.content(), this::position, failed);
   }
 
@@ -87,7 +89,7 @@ final class MemberAssembly {
       IntPredicate removed)
       throws IOException {
     NodeIdentity identity = start.identity();
-    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), lateRaft);
+
     Map<String, PeerHandler> handlers = new HashMap<>(own);
     handlers.putAll(dealer.handlers());
     handlers.putAll(first.handlers());

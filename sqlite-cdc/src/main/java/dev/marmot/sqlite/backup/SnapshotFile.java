@@ -69,6 +69,19 @@ public final class SnapshotFile {
         });
   }
 
+  /** Puts a finished backup of any kind in its place, with the guarantees of {@link #save}. */
+  public static void move(Path finished, Path target, boolean replace) {
+    Path next = beside(target);
+    var unused =
+        attempt(
+            "save the snapshot " + target,
+            next,
+            () -> {
+              appear(Files.move(finished, next), target, replace);
+              return target;
+            });
+  }
+
   private static SnapshotInfo info(
       SqliteSnapshot snapshot,
       String version,

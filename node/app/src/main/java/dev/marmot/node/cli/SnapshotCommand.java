@@ -1,5 +1,7 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.directory.BackupFile;
+import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Limits;
@@ -13,6 +15,7 @@ import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.backup.SnapshotFile;
 import dev.marmot.sqlite.backup.SnapshotInfo;
+import dev.marmot.sqlite.db.SqliteVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +73,33 @@ final class SnapshotCommand implements Runnable {
             besideTables(info.heldRows(), info.unsentRows()));
   }
 
+  private static String described(BackupFile.Contents contents) {
+    return "position %d, %s with %s, saved %s"
+        .formatted(
+            contents.position(),
+            DirectoryVerdict.count(contents.files(), "file"),
+            DirectoryVerdict.count(contents.bytes(), "byte"),
+            contents.time());
+  }
+
+  private static BackupFile openBackup(String file) throws IOException {
+    SqliteVersion.check(); // loads the library as the rest of Marmot does
+    return BackupFile.open(Path.of(file), false);
+  }
+
+  /** Returns what it has restored, in words. */
+  private static String restoreFile(String file, Path target) throws IOException {
+    if (!BackupFile.isBackup(Path.of(file))) {
+      return described(SnapshotFile.restore(Path.of(file), target));
+    }
+    try (BackupFile backup = openBackup(file);
+        RestoreTarget directory = new RestoreTarget(target)) {
+      BackupFile.Contents contents = backup.inspect();
+      directory.fill(backup);
+      return described(contents);
+    }
+  }
+
   private static String besideTables(long held, long unsent) {
     return (held == 0 ? "" : ", without %d rows that the node could not store".formatted(held))
         + (unsent == 0
@@ -80,8 +110,8 @@ final class SnapshotCommand implements Runnable {
   /** {@code marmot snapshot save}. */
   @Command(
       description =
-          "Saves an online backup from a running node. The backup is an ordinary SQLite"
-              + " file with all tables at one position. Writes continue meanwhile.",
+          "Saves an online backup from a running node. The backup is one SQLite"
+              + " file with all tables, or all files of --data-dir, at one position. Writes continue meanwhile.",
       mixinStandardHelpOptions = true,
       sortOptions = false)
   private static final class Save extends PaneCommand {
@@ -128,11 +158,13 @@ final class SnapshotCommand implements Runnable {
                   ? ProtoJson.line(reply)
                   : file.isEmpty()
                       ? stored(reply)
-                      : "saved %s: position %d, %d tables%s, %,d bytes in %d ms"
+                      : "saved %s: position %d, %s%s, %,d bytes in %d ms"
                           .formatted(
                               reply.getFile(),
                               reply.getPositionIndex(),
-                              reply.getTables(),
+                              reply.hasFiles()
+                                  ? DirectoryVerdict.count(reply.getFiles(), "file")
+                                  : reply.getTables() + " tables",
                               besideTables(reply.getHeldRows(), reply.getUnsentRows()),
                               reply.getBytes(),
                               reply.getTookMillis()));
@@ -186,9 +218,13 @@ final class SnapshotCommand implements Runnable {
         try {
           String restored = stored.restore(environment, file, trial);
 
-          print(restored, SnapshotFile.examine(trial));
+          print(restored, Files.isDirectory(trial) ? Map.of() : SnapshotFile.examine(trial));
         } finally {
           FileTrees.delete(trial.resolveSibling(""));
+        }
+      } else if (BackupFile.isBackup(Path.of(file))) {
+        try (BackupFile backup = openBackup(file)) {
+          print(described(backup.inspect()), Map.of());
         }
       } else {
         SnapshotInfo info = SnapshotFile.inspect(Path.of(file));
@@ -213,7 +249,7 @@ final class SnapshotCommand implements Runnable {
   /** {@code marmot snapshot restore}. */
   @Command(
       description =
-          "Creates a database from a backup. The application and a new cluster can start"
+          "Creates a database or directory from a backup. The application and a new cluster can start"
               + " from it. Needs no running node and overwrites nothing.",
       mixinStandardHelpOptions = true)
   private static final class Restore implements Callable<Integer> {
@@ -226,11 +262,11 @@ final class SnapshotCommand implements Runnable {
         index = "1",
         arity = "0..1",
         paramLabel = "DB",
-        description = "Database file to create; must not exist.")
+        description = "Database file to create, which must not exist; or an empty directory.")
     private @Nullable String word;
 
     @Option(
-        names = {"--to", "--db-path"},
+        names = {"--to", "--db-path", "--data-dir"},
         paramLabel = "DB",
         description = "Alternative to DB.")
     private @Nullable String option;
@@ -255,7 +291,7 @@ final class SnapshotCommand implements Runnable {
       String restored =
           stored.isStore(file)
               ? stored.restore(environment, file, Path.of(target))
-              : described(SnapshotFile.restore(Path.of(file), Path.of(target)));
+              : restoreFile(file, Path.of(target));
       environment.out().println("restored " + target + ": " + restored);
       return ExitCode.OK.number();
     }

@@ -27,6 +27,7 @@ class ProtoLockReferenceTest {
   private static final List<FileDescriptor> FILES =
       List.of(
           ControlOuterClass.getDescriptor(),
+          dev.marmot.proto.v1.Directory.getDescriptor(),
           Peer.getDescriptor(),
           Replication.getDescriptor(),
           Snapshot.getDescriptor(),

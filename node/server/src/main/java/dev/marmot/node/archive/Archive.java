@@ -1,12 +1,12 @@
 package dev.marmot.node.archive;
 
+import dev.marmot.directory.BackupFile;
 import dev.marmot.node.archive.StoredFile.Sort;
 import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.schema.TablePatterns;
-import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,13 +71,13 @@ public record Archive(ObjectStore store, Packing packing) {
    *     work
    */
   public StoredFile save(
-      SqliteSnapshot snapshot, String history, TablePatterns excluded, LongConsumer progress)
+      Path snapshot, long position, String history, TablePatterns excluded, LongConsumer progress)
       throws IOException, InterruptedException {
     Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
-    long position = snapshot.state().position();
-    long size = Files.size(snapshot.path());
-    Path packed = PrivateFiles.create(Path.of(snapshot.path() + ".part"));
-    try (InputStream in = Files.newInputStream(snapshot.path())) {
+
+    long size = Files.size(snapshot);
+    Path packed = PrivateFiles.create(Path.of(snapshot + ".part"));
+    try (InputStream in = Files.newInputStream(snapshot)) {
       CRC32C checksum = new CRC32C();
       byte[] buffer = new byte[BUFFER_BYTES];
       int parts = 0;
@@ -95,7 +95,10 @@ public record Archive(ObjectStore store, Packing packing) {
             done,
             progress);
       }
-      Files.writeString(packed, new StoredSnapshot(size, checksum.getValue(), excluded).json());
+      Files.writeString(
+          packed,
+          new StoredSnapshot(size, checksum.getValue(), excluded, BackupFile.isBackup(snapshot))
+              .json());
       StoredFile saved = new StoredFile(history, Sort.SNAPSHOTS, position, parts, now, ".json");
       put(saved, packed, size, progress);
       return saved;

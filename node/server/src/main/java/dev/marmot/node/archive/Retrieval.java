@@ -1,10 +1,13 @@
 package dev.marmot.node.archive;
 
+import dev.marmot.directory.BackupFile;
+import dev.marmot.directory.RestoreTarget;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.backup.SnapshotFile;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.db.SqliteVersion;
 import dev.marmot.sqlite.feed.Replay;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.BufferedInputStream;
@@ -27,7 +30,7 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Makes a database of what a store has. Confined to one thread; used once. */
+/** Makes a database, or a directory, of what a store has. Confined to one thread; used once. */
 public final class Retrieval {
   private static final int BUFFER_BYTES = 1 << 20;
 
@@ -51,6 +54,10 @@ public final class Retrieval {
    */
   public record Restored(StoredFile snapshot, long position, Instant time) {}
 
+  private interface PieceUse {
+    void apply(FeedPiece piece) throws IOException;
+  }
+
   private interface FileUse {
     void use(StoredFile name, Path file) throws IOException;
   }
@@ -62,16 +69,57 @@ public final class Retrieval {
     this.progress = progress;
   }
 
-  /** Makes an ordinary database where there is none. It appears whole or not at all. */
+  /** Whether the store holds a directory at that point, and not a database. */
+  public boolean holdsDirectory(RestorePoint point) throws IOException {
+    StoredFile snapshot = base(point);
+    List<StoredSnapshot> known = new ArrayList<>();
+    try {
+      each(
+          List.of(snapshot),
+          Path.of(System.getProperty("java.io.tmpdir"), "snapshot"),
+          (name, file) -> known.add(StoredSnapshot.read(file)));
+    } catch (IOException e) {
+      throw archive.failure("restore from", e);
+    }
+    return known.get(0).directory();
+  }
+
+  /** Makes an ordinary database where there is none, or fills an empty directory. */
   public Restored restore(RestorePoint point, Path target) throws IOException {
+    return holdsDirectory(point) ? restoreDirectory(point, target) : restoreDatabase(point, target);
+  }
+
+  private Restored restoreDirectory(RestorePoint point, Path target) throws IOException {
+    StoredFile snapshot = base(point);
+    SqliteVersion.check(); // loads the library as the rest of Marmot does
+    try (RestoreTarget directory = new RestoreTarget(target)) {
+      Path file = directory.scratchFile();
+      try {
+        var unused = assemble(snapshot, file);
+        try (BackupFile backup = BackupFile.open(file, true)) {
+          replay(snapshot, backup::apply, point, file);
+          backup.seal(time);
+        }
+      } catch (IOException e) {
+        throw archive.failure("restore from", e);
+      }
+      progress.accept("writing the files");
+      try (BackupFile backup = BackupFile.open(file, false)) {
+        directory.fill(backup);
+      }
+    }
+    return new Restored(snapshot, position, time);
+  }
+
+  private Restored restoreDatabase(RestorePoint point, Path target) throws IOException {
     StoredFile snapshot = base(point);
     try {
       return SnapshotFile.restore(
           "from " + archive.store(),
           target,
           file -> {
-            try {
-              replay(snapshot, assemble(snapshot, file), point, file);
+            try (Replay replay = new Replay(file, assemble(snapshot, file).excluded())) {
+              replay(snapshot, replay::apply, point, file);
               return new Restored(snapshot, position, time);
             } catch (IOException e) {
               throw new UncheckedIOException(e); // the store's fault, not the target's
@@ -132,26 +180,25 @@ public final class Retrieval {
     return known.get(0);
   }
 
-  private void replay(StoredFile snapshot, StoredSnapshot known, RestorePoint point, Path file)
+  private void replay(StoredFile snapshot, PieceUse replay, RestorePoint point, Path file)
       throws IOException {
     position = snapshot.position();
     time = snapshot.time();
     arrived = point.position().equals(Optional.of(position));
-    try (Replay replay = new Replay(file, known.excluded())) {
-      each(
-          holdings.chain(snapshot),
-          file,
-          (name, changes) -> {
-            progress.accept("replaying the changes after position " + position);
-            try (InputStream in =
-                new BufferedInputStream(archive.packing().unpack(changes), BUFFER_BYTES)) {
-              replay(in, point, replay);
-            }
-            if (!arrived && position != name.number()) {
-              throw new IOException("it is truncated");
-            }
-          });
-    }
+
+    each(
+        holdings.chain(snapshot),
+        file,
+        (name, changes) -> {
+          progress.accept("replaying the changes after position " + position);
+          try (InputStream in =
+              new BufferedInputStream(archive.packing().unpack(changes), BUFFER_BYTES)) {
+            replay(in, point, replay);
+          }
+          if (!arrived && position != name.number()) {
+            throw new IOException("it is truncated");
+          }
+        });
     boolean more =
         holdings.shipped(snapshot.history()) > position
             || holdings
@@ -169,7 +216,7 @@ public final class Retrieval {
   }
 
   /** Reads to the end in any case, where the checksum is. */
-  private void replay(InputStream in, RestorePoint point, Replay replay) throws IOException {
+  private void replay(InputStream in, RestorePoint point, PieceUse replay) throws IOException {
     for (FeedPiece piece = FeedPiece.parseDelimitedFrom(in);
         piece != null;
         piece = FeedPiece.parseDelimitedFrom(in)) {

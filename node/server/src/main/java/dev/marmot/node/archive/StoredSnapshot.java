@@ -14,13 +14,17 @@ import java.nio.file.Path;
  * @param bytes of the SQLite file
  * @param checksum CRC-32C of it
  * @param excluded tables that did not replicate
+ * @param directory whether the file is the backup of a directory
  */
-record StoredSnapshot(long bytes, long checksum, TablePatterns excluded) {
+record StoredSnapshot(long bytes, long checksum, TablePatterns excluded, boolean directory) {
   private static final int FORMAT = 1;
+
+  /** Keeps earlier releases from restoring a directory's backup as a database. */
+  private static final int DIRECTORY_FORMAT = 2;
 
   String json() {
     return new JsonObject()
-        .put("format", FORMAT)
+        .put("format", directory ? DIRECTORY_FORMAT : FORMAT)
         .put("bytes", bytes)
         .put("crc32c", checksum)
         .put("excluded", new JsonArray(excluded.globs()))
@@ -30,10 +34,11 @@ record StoredSnapshot(long bytes, long checksum, TablePatterns excluded) {
   static StoredSnapshot read(Path file) throws IOException {
     try {
       JsonObject json = new JsonObject(Files.readString(file));
-      if (json.getInteger("format", 0) != FORMAT) {
+      int format = json.getInteger("format", 0);
+      if (format != FORMAT && format != DIRECTORY_FORMAT) {
         throw new IOException(
             "it has format %s and this version knows %d; use the version that wrote it"
-                .formatted(json.getValue("format"), FORMAT));
+                .formatted(json.getValue("format"), DIRECTORY_FORMAT));
       }
       return new StoredSnapshot(
           json.getLong("bytes", -1L),
@@ -41,7 +46,8 @@ record StoredSnapshot(long bytes, long checksum, TablePatterns excluded) {
           TablePatterns.of(
               json.getJsonArray("excluded", new JsonArray()).stream()
                   .map(String::valueOf)
-                  .toList()));
+                  .toList()),
+          format == DIRECTORY_FORMAT);
     } catch (DecodeException | ClassCastException e) {
       throw new IOException("it is damaged", e);
     }

@@ -25,8 +25,6 @@ public record DirectoryConfig(Exclusions excluded) {
           "feed",
           "sink",
           "nats-url",
-          "snapshot-store",
-          "restore-from",
           "save-snapshot",
           "verify-every");
 

@@ -71,7 +71,7 @@ final class FeedSpec {
         spec,
         "restore-from",
         "URL",
-        "At the first start, restore a missing database file from this snapshot store.");
+        "At the first start, restore a missing database, or an empty --data-dir, from this snapshot store.");
   }
 
   private static void former(List<Option> spec) {

@@ -28,7 +28,14 @@ final class BackupStream {
   CompletionStage<Void> send(HttpServerRequest request) {
     return calls
         .call(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-        .thenApply(status -> Path.of(status.getDatabase() + "-download-" + UUID.randomUUID()))
+        .thenApply(
+            status ->
+                Path.of(
+                    (status.hasDirectory()
+                            ? status.getDirectory().getRaftDirectory() + "/backup"
+                            : status.getDatabase())
+                        + "-download-"
+                        + UUID.randomUUID()))
         .thenCompose(
             file ->
                 calls

@@ -5,17 +5,18 @@ import dev.marmot.directory.DirectoryOptions;
 import dev.marmot.directory.DirectoryReplica;
 import dev.marmot.directory.DirectoryView;
 import dev.marmot.directory.Exclusions;
+import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
 import dev.marmot.node.replication.lease.Lease;
+import dev.marmot.node.snapshot.BackupSource;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
-import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
@@ -50,6 +51,7 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   private final Loop loop;
   private final DirectoryReplica replica;
   private final MappedFiles mapped;
+  private final BackupSource backups;
   private final CompletableFuture<RaftNode> raft = new CompletableFuture<>();
 
   private volatile Runnable onChange = () -> {};
@@ -76,6 +78,8 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
                 Lease::now,
                 Set.of()),
             loop::wake);
+    this.backups =
+        new DirectoryBackups(replica, config.database(), home.path().resolve("backup.db"));
   }
 
   /**
@@ -93,6 +97,12 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
               + "the directory %s is missing; mount it, or create it to download the cluster's files"
                   .formatted(root));
     }
+    if (RestoreTarget.isUnfinished(root)) {
+      throw new IOException(
+          cannot
+              + "a restore into %s has not finished; empty the directory, and restore again"
+                  .formatted(root));
+    }
     Path home = config.raft().directory();
     while (!Files.exists(home)) {
       home = Objects.requireNonNull(home.getParent());
@@ -103,7 +113,11 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
     }
   }
 
-  public OrderedLogs.Listener listener() {
+  public BackupSource backups() {
+    return backups;
+  }
+
+  public DirectoryReplica replica() {
     return replica;
   }
 

@@ -6,11 +6,11 @@ import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.StoreConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.feed.event.FeedStart;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.Failures;
+import dev.marmot.sqlite.feed.SpoolSpan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -31,12 +31,12 @@ final class Archivist {
 
   private static final Logger log = LoggerFactory.getLogger(Archivist.class);
 
-  private final FeedParts parts;
+  private final RetainedChanges parts;
   private final StoreConfig config;
   private final Archive archive;
   private final SnapshotSaver saver;
 
-  Archivist(FeedParts parts, StoreConfig config, SnapshotSaver saver) {
+  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver) {
     this.parts = parts;
     this.config = config;
     this.archive = config.archive();
@@ -57,12 +57,37 @@ final class Archivist {
           long size = Files.size(snapshot.path());
           StoredFile saved =
               archive.save(
-                  snapshot,
+                  snapshot.path(),
+                  snapshot.facts().getPositionIndex(),
                   history,
-                  parts.options().excluded(),
+                  parts.config().replication().excluded(),
                   done -> task.step("storing the snapshot", () -> done, () -> size));
           return SaveSnapshotReply.newBuilder().setFile(saved.name()).setBytes(size);
         });
+  }
+
+  /** Saves a snapshot in the file that a request names, or else in the store. */
+  static CompletionStage<SaveSnapshotReply> saveAnywhere(
+      SaveSnapshotRequest request, SnapshotSaver saver, Optional<Archivist> archivist) {
+    if (!request.getFile().isEmpty()) {
+      return saver.save(request);
+    }
+    return archivist
+        .orElseThrow(
+            () ->
+                new ControlException(
+                    Kind.INVALID,
+                    "cannot save a snapshot: this node has no snapshot-store; name a file"))
+        .save(request);
+  }
+
+  private SpoolSpan span() {
+    return parts
+        .span()
+        .orElseThrow(
+            () ->
+                new ControlException(
+                    Kind.UNAVAILABLE, "cannot serve the feed: " + parts.waiting()));
   }
 
   /** What the store has says where to go on, so it may be emptied or exchanged. */
@@ -71,7 +96,7 @@ final class Archivist {
     Holdings holdings = archive.holdings();
     Optional<StoredFile> newest = holdings.newest(snapshot -> snapshot.history().equals(history));
     long reach = newest.map(holdings::reach).orElse(SinkBook.LOST);
-    long oldest = parts.ready().span().oldest();
+    long oldest = span().oldest();
     if (newest.isPresent() && reach < oldest) {
       log.atWarn()
           .addKeyValue("after", reach)
@@ -86,9 +111,9 @@ final class Archivist {
                 .map(it -> it.time().plus(config.every()))
                 .orElse(Instant.MIN),
             shipped);
-    try (FeedCursor cursor = new FeedCursor(parts, new FeedStart.After(shipped, ""))) {
+    try (RetainedChanges.Place cursor = parts.after(shipped)) {
       while (!duty.isEnding() && history.equals(parts.book().history())) {
-        long goal = parts.ready().span().newest();
+        long goal = span().newest();
         shipped =
             archive.ship(
                 history,
@@ -98,7 +123,7 @@ final class Archivist {
                         ? List.of()
                         : cursor.next(),
                 cursor::position,
-                parts.directory().resolve("shipment"));
+                Files.createDirectories(Feed.directory(parts.config())).resolve("shipment"));
         schedule.step(duty);
         if (schedule.hasBase) {
           parts.book().merge(duty.sink().toBuilder().setPosition(cursor.position()).build());

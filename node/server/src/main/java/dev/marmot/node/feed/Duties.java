@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,9 +38,10 @@ final class Duties implements AutoCloseable {
   /** A sink that nobody took for so long is one that nobody can. */
   private static final Duration ORPHANED = Turns.LEASE.multipliedBy(2);
 
-  private final FeedParts parts;
+  private final RetainedChanges parts;
   private final RaftNode raft;
   private final Optional<Archivist> archivist;
+  private final Function<SinkSpec, Duty.Labour> delivery;
   private final Loop loop;
   private final Map<String, Duty> running = new HashMap<>();
   private final Map<String, Long> fedNanos = new ConcurrentHashMap<>();
@@ -53,8 +55,13 @@ final class Duties implements AutoCloseable {
    */
   record Candidate(SinkState state, String target, String obstacle, Duty.Labour labour) {}
 
-  Duties(FeedParts parts, RaftNode raft, Optional<Archivist> archivist) {
+  Duties(
+      RetainedChanges parts,
+      RaftNode raft,
+      Optional<Archivist> archivist,
+      Function<SinkSpec, Duty.Labour> delivery) {
     this.parts = parts;
+    this.delivery = delivery;
     this.raft = raft;
     this.archivist = archivist;
     this.loop = new Loop(parts.config().self() + "-feed", this::round);
@@ -113,7 +120,7 @@ final class Duties implements AutoCloseable {
   }
 
   private Candidate candidate(SinkState state, Supplier<SinkSpec> definition) {
-    Duty.Labour labour = duty -> new Delivery(parts, definition.get(), duty).run();
+    Duty.Labour labour = duty -> delivery.apply(definition.get()).run(duty);
     try {
       SinkSpec spec = definition.get();
       var unused = parts.config().feed().hashKey(spec);
@@ -129,11 +136,10 @@ final class Duties implements AutoCloseable {
 
   private String obstacle(SinkState state) {
     return parts
-        .view()
-        .ready()
-        .filter(mirror -> state.hasPosition() && state.getPosition() < mirror.span().oldest())
+        .span()
+        .filter(span -> state.hasPosition() && state.getPosition() < span.oldest())
         .map(
-            mirror ->
+            span ->
                 ("the changes that it needs are no longer retained; start it again with `marmot"
                         + " feed replay %s --from snapshot`")
                     .formatted(state.getName()))

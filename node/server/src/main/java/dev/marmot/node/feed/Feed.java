@@ -14,8 +14,6 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.SaveSnapshotReply;
-import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.file.FileTrees;
@@ -29,7 +27,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -87,7 +84,8 @@ public final class Feed implements AutoCloseable {
             raft,
             enabled ? () -> true : rollsBackAlone);
     this.archivist = config.feed().store().map(where -> new Archivist(parts, where, saver));
-    this.duties = new Duties(parts, raft, archivist);
+    this.duties =
+        new Duties(parts, raft, archivist, sink -> duty -> new Delivery(parts, sink, duty).run());
     this.sinks = new SinksHandler(parts, duties);
   }
 
@@ -127,20 +125,9 @@ public final class Feed implements AutoCloseable {
         .atOnce(ControlGrpc.getAddSinkMethod(), sinks::add)
         .atOnce(ControlGrpc.getRemoveSinkMethod(), sinks::remove)
         .atOnce(ControlGrpc.getReplaySinkMethod(), sinks::replay)
-        .on(ControlGrpc.getSaveSnapshotMethod(), this::save);
-  }
-
-  private CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
-    if (!request.getFile().isEmpty()) {
-      return saver.save(request);
-    }
-    return archivist
-        .orElseThrow(
-            () ->
-                new ControlException(
-                    Kind.INVALID,
-                    "cannot save a snapshot: this node has no snapshot-store; name a file"))
-        .save(request);
+        .on(
+            ControlGrpc.getSaveSnapshotMethod(),
+            request -> Archivist.saveAnywhere(request, saver, archivist));
   }
 
   /** A snapshot of the mirror, if there is one at this position or later. */

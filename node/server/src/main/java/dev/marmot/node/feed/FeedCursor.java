@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** One consumer's place in the feed. Confined to one thread. */
-final class FeedCursor implements AutoCloseable {
+final class FeedCursor implements RetainedChanges.Place {
   private static final Duration LONGEST_SILENCE = Duration.ofSeconds(1);
   private static final long LEAST_ROOM = 256 << 20;
 
@@ -68,7 +68,8 @@ final class FeedCursor implements AutoCloseable {
     parts.view().await(position(), LONGEST_SILENCE);
   }
 
-  List<FeedPiece> next() {
+  @Override
+  public List<FeedPiece> next() {
     check();
     return reader.next();
   }
@@ -96,12 +97,14 @@ final class FeedCursor implements AutoCloseable {
     return !snapshotDue && isBetweenPositions();
   }
 
-  boolean isBetweenPositions() {
+  @Override
+  public boolean isBetweenPositions() {
     return reader.isBetweenPositions();
   }
 
   /** Up to where everything was told. */
-  long position() {
+  @Override
+  public long position() {
     return reader.position();
   }
 

@@ -3,9 +3,12 @@ package dev.marmot.node.feed;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.feed.event.FeedSource;
+import dev.marmot.node.feed.event.FeedStart;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.feed.SpoolSpan;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * What all parts of a node's feed share. Thread-safe.
@@ -20,9 +23,10 @@ record FeedParts(
     StoreOptions options,
     Charset charset,
     MirrorView view,
-    SinkBook book) {
-  /** Why this node serves no feed now; empty when it does. */
-  String waiting() {
+    SinkBook book)
+    implements RetainedChanges {
+  @Override
+  public String waiting() {
     if (!config.feed().enabled()) {
       return "this node keeps none; start it with --feed";
     }
@@ -49,7 +53,13 @@ record FeedParts(
     return new FeedSource(config.cluster(), book.history(), charset);
   }
 
-  int self() {
-    return config.self().value();
+  @Override
+  public Optional<SpoolSpan> span() {
+    return view.ready().map(MirrorView.Ready::span);
+  }
+
+  @Override
+  public RetainedChanges.Place after(long position) {
+    return new FeedCursor(this, new FeedStart.After(position, ""));
   }
 }

@@ -18,8 +18,11 @@ import java.util.function.Supplier;
 /** Answers {@code marmot feed}. Thread-safe. */
 record SinksHandler(FeedParts parts, Duties duties) {
   SinksReply show() {
-    SpoolSpan span =
-        parts.view().ready().map(MirrorView.Ready::span).orElse(new SpoolSpan(-1, -1, 0));
+    return show(parts, duties);
+  }
+
+  static SinksReply show(RetainedChanges parts, Duties duties) {
+    SpoolSpan span = parts.span().orElse(new SpoolSpan(-1, -1, 0));
     SinksReply.Builder reply =
         SinksReply.newBuilder()
             .setWaiting(parts.waiting())
@@ -28,12 +31,12 @@ record SinksHandler(FeedParts parts, Duties duties) {
             .setNewest(span.newest())
             .setBytes(span.bytes());
     if (parts.config().feed().enabled()) {
-      duties.candidates().values().forEach(sink -> reply.addSinks(status(sink, span)));
+      duties.candidates().values().forEach(sink -> reply.addSinks(status(duties, sink, span)));
     }
     return reply.build();
   }
 
-  private SinkStatus status(Duties.Candidate sink, SpoolSpan span) {
+  private static SinkStatus status(Duties duties, Duties.Candidate sink, SpoolSpan span) {
     String name = sink.state().getName();
     long position = sink.state().hasPosition() ? Math.max(-1, sink.state().getPosition()) : -1;
     Optional<SinkTurn> turn = duties.turn(name);

@@ -3,22 +3,16 @@ package dev.marmot.node.snapshot;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Limits;
-import dev.marmot.node.replication.Donation;
-import dev.marmot.node.replication.NotStartedException;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
-import dev.marmot.sqlite.backup.SnapshotFile;
+import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.backup.SnapshotFileException;
-import dev.marmot.sqlite.backup.SnapshotInfo;
-import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -34,29 +28,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotSaver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SnapshotSaver.class);
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
-  private static final Duration STANDSTILL = Duration.ofSeconds(30);
 
   /** The step in which a backup needs a quorum. */
   public static final String WAITING = "waiting for this node's pending writes to replicate";
 
-  private final Replicator replicator;
-  private final String version;
-  private final Clock clock;
+  private final BackupSource source;
   private final LongWork work;
   private final SingleJob job;
 
   /**
    * @param name of the node, for its threads
-   * @param version of Marmot, which the file keeps
    */
-  public SnapshotSaver(
-      String name, String version, Replicator replicator, Clock clock, LongWork work) {
+  public SnapshotSaver(String name, BackupSource source, LongWork work) {
     this.work = work;
-    this.version = version;
-    this.replicator = replicator;
-    this.clock = clock;
+    this.source = source;
     this.job = new SingleJob(name + "-backup", "save a snapshot", "one is being saved");
   }
 
@@ -64,25 +49,27 @@ public final class SnapshotSaver implements AutoCloseable {
   @FunctionalInterface
   public interface Destination {
     /** Keeps it durably, and says where; its file is deleted afterwards. */
-    SaveSnapshotReply.Builder keep(SqliteSnapshot snapshot, LongWork.Task task)
+    SaveSnapshotReply.Builder keep(BackupSource.Copy snapshot, LongWork.Task task)
         throws IOException, InterruptedException;
   }
 
   /** Saves one in a file; completes when it is durable. */
   public CompletionStage<SaveSnapshotReply> save(SaveSnapshotRequest request) {
-    Path target = target(request);
+    Path target;
+    try {
+      target = target(request);
+    } catch (IOException e) {
+      throw failed(e);
+    }
     return save(
         request,
         (snapshot, task) -> {
           task.step("writing the file with its checksums");
-          SnapshotInfo info =
-              SnapshotFile.save(snapshot, target, version, clock.instant(), request.getReplace());
-          return SaveSnapshotReply.newBuilder()
+          return snapshot
+              .saving()
+              .saveAs(target, request.getReplace())
               .setFile(target.toString())
-              .setBytes(Files.size(target))
-              .setTables(info.tables().size())
-              .setHeldRows(info.heldRows())
-              .setUnsentRows(info.unsentRows());
+              .setBytes(Files.size(target));
         });
   }
 
@@ -97,7 +84,9 @@ public final class SnapshotSaver implements AutoCloseable {
         () -> {
           try (LongWork.Task task = work.begin(ControlGrpc.getSaveSnapshotMethod())) {
             return run(destination, timeout, task);
-          } catch (SnapshotFileException | IOException e) {
+          } catch (IOException e) {
+            throw failed(e);
+          } catch (SnapshotFileException e) {
             throw new ControlException(Kind.FAILED, String.valueOf(e.getMessage()), e);
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -107,17 +96,24 @@ public final class SnapshotSaver implements AutoCloseable {
         });
   }
 
+  private static ControlException failed(IOException e) {
+    String message = String.valueOf(e.getMessage());
+    return new ControlException(
+        Kind.FAILED,
+        message.startsWith("cannot ") ? message : "cannot save a snapshot: " + FileFaults.advice(e),
+        e);
+  }
+
   private SaveSnapshotReply run(
       Destination destination, Optional<Duration> timeout, LongWork.Task task)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
-    SqliteSnapshot snapshot = snapshot(timeout, task);
+    BackupSource.Copy snapshot = source.copy(timeout, task);
     try {
       SaveSnapshotReply saved =
           destination
               .keep(snapshot, task)
-              .setPositionTerm(snapshot.state().term())
-              .setPositionIndex(snapshot.state().position())
+              .mergeFrom(snapshot.facts())
               .setTookMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start))
               .build();
       log.atInfo()
@@ -132,7 +128,7 @@ public final class SnapshotSaver implements AutoCloseable {
   }
 
   /** Refuses early what saving would refuse after the work, and what is no snapshot. */
-  private static Path target(SaveSnapshotRequest request) {
+  private Path target(SaveSnapshotRequest request) throws IOException {
     Path target = Path.of(request.getFile());
     String what = "cannot save the snapshot " + target + ": ";
     Path directory = target.getParent();
@@ -141,45 +137,20 @@ public final class SnapshotSaver implements AutoCloseable {
           Kind.INVALID,
           what + "it must be an absolute path in an existing directory, on this node's machine");
     }
+    Optional<String> refusal = source.refusal(directory);
+    if (refusal.isPresent()) {
+      throw new ControlException(Kind.INVALID, what + refusal.get());
+    }
     if (Files.exists(target) && !request.getReplace()) {
       throw new ControlException(
           Kind.INVALID, what + "there is a file; give another path, or --replace");
     }
-    if (Files.exists(target) && !SnapshotFile.isSnapshot(target)) {
+    if (Files.exists(target) && !source.isBackup(target)) {
       throw new ControlException(
           Kind.INVALID,
           what + "the existing file is not a saved snapshot, and only snapshots are replaced");
     }
     return target.normalize();
-  }
-
-  private SqliteSnapshot snapshot(Optional<Duration> timeout, LongWork.Task task)
-      throws InterruptedException {
-    task.step("copying the database");
-    try (Donation donation = replicator.donate(Donation.Purpose.BACKUP)) {
-      long began = System.nanoTime();
-      long moved = began;
-      long position = replicator.newestPosition();
-      while (!donation.step()) {
-        task.step(WAITING);
-        long now = System.nanoTime();
-        long newest = replicator.newestPosition();
-        moved = newest == position ? moved : now;
-        position = newest;
-        if (now - began > timeout.orElse(PATIENCE).toNanos()
-            || (timeout.isEmpty() && now - moved > STANDSTILL.toNanos())) {
-          throw new ControlException(
-              Kind.TIMEOUT,
-              ("cannot save a snapshot: this node's pending writes were not replicated within %.1f s, which needs a majority of the nodes; see `marmot status`."
-                      + " To copy the file as it is, pending writes included, use the .backup command of sqlite3")
-                  .formatted((now - began) / 1e9));
-        }
-        TimeUnit.NANOSECONDS.sleep(LOOK_AGAIN.toNanos());
-      }
-      return (SqliteSnapshot) donation.seal();
-    } catch (NotStartedException e) {
-      throw new ControlException(Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);
-    }
   }
 
   private static void delete(Path path) {

@@ -1,11 +1,13 @@
 package dev.marmot.node.start;
 
+import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.RestorePoint;
 import dev.marmot.node.archive.Retrieval;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.discovery.RollCall;
+import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.proto.v1.RollReply;
 import dev.marmot.sqlite.db.SqliteReplicationException;
@@ -18,9 +20,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What {@code --restore-from} does where there is no SQLite file. Confined to the starting thread.
- */
+/** What {@code --restore-from} does where there is no data. Confined to the starting thread. */
 public record FromStore(NodeConfig config, Consumer<String> progress) {
   private static final Logger log = LoggerFactory.getLogger(FromStore.class);
 
@@ -31,10 +31,17 @@ public record FromStore(NodeConfig config, Consumer<String> progress) {
     Optional<Archive> archive = config.feed().restoreFrom();
     if (archive.isPresent()
         && config.raft().join().isEmpty()
-        && !Files.exists(config.database())
+        && (config.replicatesDirectory()
+            ? RestoreTarget.isEmpty(config.database())
+            : !Files.exists(config.database()))
         && !NodeDirectory.hasIdentity(config.raft().directory())) {
-      Retrieval.Restored done =
-          new Retrieval(archive.get(), progress).restore(RestorePoint.NEWEST, config.database());
+      Retrieval retrieval = new Retrieval(archive.get(), progress);
+      if (retrieval.holdsDirectory(RestorePoint.NEWEST) != config.replicatesDirectory()) {
+        throw new IOException(
+            "cannot restore from %s: its cluster ran with --%s; give this node that option too"
+                .formatted(archive.get().store(), Identities.mode(!config.replicatesDirectory())));
+      }
+      Retrieval.Restored done = retrieval.restore(RestorePoint.NEWEST, config.database());
       log.atInfo()
           .addKeyValue("history", done.snapshot().history())
           .addKeyValue("position", done.position())

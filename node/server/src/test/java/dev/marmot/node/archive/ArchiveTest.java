@@ -90,7 +90,13 @@ final class ArchiveTest {
         StagedReplica staged = store.stage()) {
       SqliteSnapshot snapshot = (SqliteSnapshot) staged.seal();
       StoredFile saved =
-          new Archive(failing, Packing.PLAIN).save(snapshot, "h", TablePatterns.NONE, done -> {});
+          new Archive(failing, Packing.PLAIN)
+              .save(
+                  snapshot.path(),
+                  snapshot.state().position(),
+                  "h",
+                  TablePatterns.NONE,
+                  done -> {});
       assertThat(attempts).containsExactly("PARTS 1", "PARTS 2", "PARTS 2", "SNAPSHOTS 2");
       Archive archive = new Archive(real, Packing.PLAIN);
       assertThat(

@@ -44,7 +44,7 @@ class DirectoryConfigTest {
   @ParameterizedTest
   @CsvSource({
     "db-path, app.db, must not be given with data-dir",
-    "snapshot-store, /backups, it is for a single database",
+    "feed, true, it is for a single database",
     "writers, ALL, only the primary runs the application",
     "proxy-forward, writes, only the primary runs the application",
     "exclude, /, must not name the directory itself",

@@ -13,6 +13,8 @@ import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
+import dev.marmot.proto.v1.SaveSnapshotReply;
+import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import io.grpc.MethodDescriptor;
@@ -26,6 +28,7 @@ public final class DirectoryControl implements ServerControl {
   private final MemberHealth health;
   private final DirectoryData data;
   private final SharedCalls calls;
+  private final Meters meters;
 
   public DirectoryControl(
       NodeConfig config,
@@ -37,6 +40,7 @@ public final class DirectoryControl implements ServerControl {
     this.self = config.self();
     this.health = health;
     this.data = data;
+    this.meters = meters;
     this.calls = new SharedCalls(config, raft, health, meters, history);
     ReplicatedDirectory directory = data.directory;
     PrimaryCalls primary = new PrimaryCalls(raft, data.primaries, data::primary);
@@ -50,6 +54,10 @@ public final class DirectoryControl implements ServerControl {
             () -> health.readiness().reasons().stream().findFirst());
     calls
         .handlers
+        .on(ControlGrpc.getSaveSnapshotMethod(), request -> save(config, request))
+        .atOnce(ControlGrpc.getSinksMethod(), request -> data.archive.status())
+        .atOnce(ControlGrpc.getWorkMethod(), data.archive.work()::list)
+        .atOnce(ControlGrpc.getCancelWorkMethod(), data.archive.work()::cancel)
         .on(ControlGrpc.getPrimaryMethod(), primary::show)
         .on(ControlGrpc.getMovePrimaryMethod(), primary::move)
         .on(ControlGrpc.getKeepUnsentMethod(), this::keepUnsent)
@@ -62,6 +70,16 @@ public final class DirectoryControl implements ServerControl {
         .on(ControlGrpc.getRemoveMethod(), request -> primary.remove(removal, request))
         .on(ControlGrpc.getSetVotingMethod(), new VotingHandler(self, raft, health.peers())::set)
         .on(ControlGrpc.getVerifyMethod(), new DirectoryVerifier(raft, directory)::verify);
+  }
+
+  private CompletionStage<SaveSnapshotReply> save(NodeConfig config, SaveSnapshotRequest request) {
+    return FeedOpening.waitWhile(
+            () ->
+                FeedOpening.isNeededFor(request)
+                    && config.feed().enabled()
+                    && !data.archive.status().getWaiting().isEmpty()
+                    && readiness().ready())
+        .thenCompose(open -> data.archive.save(request));
   }
 
   private CompletionStage<PrimaryReply> keepUnsent(PrimaryRequest request) {
@@ -108,6 +126,7 @@ public final class DirectoryControl implements ServerControl {
 
   @Override
   public String metrics() {
+    meters.feed(data.archive.status());
     return calls.metrics();
   }
 

@@ -2,6 +2,7 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.directory.DirectoryView;
 import dev.marmot.node.directory.ReplicatedDirectory;
+import dev.marmot.node.feed.DirectoryArchive;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.text.Escapes;
@@ -12,6 +13,7 @@ import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.RaftNode;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** The directory of a node, and the application that runs on it. Thread-safe. */
@@ -21,13 +23,19 @@ public final class DirectoryData implements MemberData {
 
   final ReplicatedDirectory directory;
   final Primaries primaries;
+  final DirectoryArchive archive;
   private final RaftNode raft;
   private final Served served;
   private volatile long raftBytes;
   private volatile long measureAt;
 
   public DirectoryData(
-      RaftNode raft, ReplicatedDirectory directory, Primaries primaries, Served served) {
+      RaftNode raft,
+      ReplicatedDirectory directory,
+      Primaries primaries,
+      Served served,
+      DirectoryArchive archive) {
+    this.archive = archive;
     this.raft = raft;
     this.directory = directory;
     this.primaries = primaries;
@@ -72,7 +80,9 @@ public final class DirectoryData implements MemberData {
 
   @Override
   public List<String> warnings() {
-    return Stream.concat(directory.warnings().stream(), served.warnings().stream()).toList();
+    return Stream.of(directory.warnings().stream(), served.warnings().stream(), archive.warnings())
+        .flatMap(Function.identity())
+        .toList();
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Lets requests wait for the feed, which opens some seconds after its node is ready. Thread-safe.
@@ -34,12 +35,17 @@ record FeedOpening(NodeParts node, Feed feed, NodeHealth health) {
 
   /** Completes when the feed is open, or waiting is futile; the feed then says why. */
   CompletableFuture<Void> await() {
-    return until(System.nanoTime() + LONGEST.toNanos());
+    return waitWhile(this::isDue);
   }
 
-  private CompletableFuture<Void> until(long deadline) {
-    return isDue() && System.nanoTime() - deadline < 0
-        ? CompletableFuture.runAsync(() -> {}, SOON).thenCompose(later -> until(deadline))
+  /** The same for a node with a directory. */
+  static CompletableFuture<Void> waitWhile(BooleanSupplier due) {
+    return until(due, System.nanoTime() + LONGEST.toNanos());
+  }
+
+  private static CompletableFuture<Void> until(BooleanSupplier due, long deadline) {
+    return due.getAsBoolean() && System.nanoTime() - deadline < 0
+        ? CompletableFuture.runAsync(() -> {}, SOON).thenCompose(later -> until(due, deadline))
         : CompletableFuture.completedFuture(null);
   }
 
