@@ -27,7 +27,7 @@ class DocumentsTest {
 
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern CITED =
-      Pattern.compile("(?<![\\w./$\"-])([\\w./-]*\\w\\.md)(?:#([\\w-]+))?");
+      Pattern.compile("(?<![\\w./$\"-])([\\w./-]*\\w\\.md)\\b(?:#([\\w-]+))?");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```.*?^```");
   private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
   private static final Pattern NAMED_TYPE =
