@@ -111,6 +111,8 @@ public final class BackupFile implements AutoCloseable {
   }
 
   /**
+   * Opens an existing one.
+   *
    * @param writes whether it is a scratch copy, to which changes are applied
    */
   public static BackupFile open(Path file, boolean writes) throws IOException {
