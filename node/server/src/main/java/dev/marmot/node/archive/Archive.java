@@ -76,7 +76,9 @@ public record Archive(ObjectStore store, Packing packing) {
     Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
 
     long size = Files.size(snapshot);
-    Path packed = PrivateFiles.create(Path.of(snapshot + ".part"));
+    Path packed = Path.of(snapshot + ".part");
+    Files.deleteIfExists(packed); // of a process that was killed during its upload
+    PrivateFiles.create(packed);
     try (InputStream in = Files.newInputStream(snapshot)) {
       CRC32C checksum = new CRC32C();
       byte[] buffer = new byte[BUFFER_BYTES];

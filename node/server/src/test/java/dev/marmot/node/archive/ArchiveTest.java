@@ -89,6 +89,7 @@ final class ArchiveTest {
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, StoreOptions.defaults("n1"));
         StagedReplica staged = store.stage()) {
       SqliteSnapshot snapshot = (SqliteSnapshot) staged.seal();
+      Files.writeString(Path.of(snapshot.path() + ".part"), "left by a killed process");
       StoredFile saved =
           new Archive(failing, Packing.PLAIN)
               .save(
