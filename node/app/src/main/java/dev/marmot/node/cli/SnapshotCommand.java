@@ -266,7 +266,7 @@ final class SnapshotCommand implements Runnable {
     private @Nullable String word;
 
     @Option(
-        names = {"--to", "--db-path", "--data-dir"},
+        names = {"--to", "--db-path"},
         paramLabel = "DB",
         description = "Alternative to DB.")
     private @Nullable String option;
