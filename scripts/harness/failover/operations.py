@@ -298,6 +298,27 @@ def await_copies(what: str, servers: list[Server], start: float) -> None:
     print(f"  {what}: on all servers after {time.monotonic() - start:.0f} s; at most {peak:.0f} MiB", flush=True)
 
 
+def many_files(home: Path, _chance: random.Random) -> None:
+    """200 databases and 100,000 files through a failover."""
+    servers = [Server(number, home) for number in range(1, 4)]
+    introduce(servers)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        primary, start = primary_of(servers), time.monotonic()
+        for number in range(200):
+            create_database(primary.data / f"{number}.db")
+        for number in range(100_000):
+            (primary.data / str(number // 500)).mkdir(exist_ok=True)
+            (primary.data / str(number // 500) / str(number)).write_text(str(number), encoding="utf-8")
+        await_copies("200 databases and 100,000 files", servers, start)
+        files = listing(primary.data)
+        primary.kill()
+        primary_of(servers)
+        primary.start()
+        cluster.await_ready(limit=10 * LIMIT)
+        expect_equal("afterwards", servers, files)
+
+
 def large_files(home: Path, chance: random.Random) -> None:
     """A database above 1 GiB, and an upload of that size, with the default heap."""
     servers = [Server(number, home) for number in range(1, 4)]
@@ -335,7 +356,7 @@ def large_files(home: Path, chance: random.Random) -> None:
 
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
     "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
-    "backups": backups, "large-files": large_files}
+    "backups": backups, "many-files": many_files, "large-files": large_files}
 
 
 def main() -> None:
