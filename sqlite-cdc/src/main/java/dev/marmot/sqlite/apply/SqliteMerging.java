@@ -277,7 +277,7 @@ final class SqliteMerging implements MergeTarget {
                 former ->
                     former.stored().isEmpty()
                         && isUntouched(former)
-                        && former.pending().orElse(0) < Long.MAX_VALUE)
+                        && former.pending().orElse(Long.MAX_VALUE) < Long.MAX_VALUE)
             .isPresent();
   }
 

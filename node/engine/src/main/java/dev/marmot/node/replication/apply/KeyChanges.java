@@ -46,7 +46,9 @@ final class KeyChanges {
   private final Set<Long> late = new HashSet<>();
 
   /** For the later new key of a row, the one that it has got first. */
-  private final Map<RowImage, RowImage> doubled = new LinkedHashMap<>();
+  private final Map<RowImage, FirstKey> doubled = new LinkedHashMap<>();
+
+  private record FirstKey(RowImage key, long position) {}
 
   /** By the hash of the key that they have lost. */
   private final Map<Long, Return> returns = new LinkedHashMap<>();
@@ -169,7 +171,9 @@ final class KeyChanges {
         && !laterKey.isEmpty()
         && !firstKey.equals(laterKey)
         && target.keeps(MergeRule.FIRST_KEY_CHANGE_WINS)) {
-      doubled.put(tx.under(first.keyOnly(), laterKey), tx.under(first.keyOnly(), firstKey));
+      doubled.put(
+          tx.under(first.keyOnly(), laterKey),
+          new FirstKey(tx.under(first.keyOnly(), firstKey), position));
     }
   }
 
@@ -220,12 +224,18 @@ final class KeyChanges {
     }
     for (RowImage key : target.isCopy() ? Set.<RowImage>of() : doubled.keySet()) {
       boolean ordered = formerKeys.containsKey(key.keyHash());
-      RowImage first = Objects.requireNonNull(doubled.get(key));
-      // One that is on its way is removed when it is ordered.
+      FirstKey first = Objects.requireNonNull(doubled.get(key));
+      // Also one that is on its way: if that is lost, its next capture no longer names the former
+      // key.
       tx.row(key)
           .stored()
-          .filter(row -> ordered || !target.isInFlight(tx.row(row)))
-          .ifPresent(row -> unique.doubled(row, tx.row(first).stored().orElse(first), ordered));
+          .ifPresent(
+              row ->
+                  unique.doubled(
+                      row,
+                      tx.row(first.key()).stored().orElse(first.key()),
+                      first.position(),
+                      ordered));
     }
   }
 

@@ -42,7 +42,9 @@ final class UniqueRepair {
   private final ForeignKeyRepair references;
   private final Deque<Loss> undecided = new ArrayDeque<>();
   private final Set<Long> lost = new HashSet<>();
-  private final Set<Long> doubles = new HashSet<>();
+
+  /** By the key hash of each copy, the position at which its row got another key first. */
+  private final Map<Long, Long> doubles = new HashMap<>();
 
   /** Key hashes of the rows that had their unique values before this change set. */
   private final Set<Long> unmoved = new HashSet<>();
@@ -132,8 +134,8 @@ final class UniqueRepair {
   }
 
   /** The row is a copy of one that another node has given another key first. */
-  void doubled(RowImage row, RowImage first, boolean ordered) {
-    doubles.add(row.keyHash());
+  void doubled(RowImage row, RowImage first, long firstAt, boolean ordered) {
+    doubles.put(row.keyHash(), firstAt);
     add(new Loss(row, first, List.of(row.keyOnly()), ordered));
   }
 
@@ -279,7 +281,7 @@ final class UniqueRepair {
             Optional.of(loss.winner())
                 .filter(
                     winner ->
-                        doubles.contains(row.keyHash())
+                        doubles.containsKey(row.keyHash())
                             || target.foreignKeys().passChildren(row, winner))
                 .map(RowImage::keyOnly));
     repairs.delete(row);
@@ -293,10 +295,12 @@ final class UniqueRepair {
   private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {
     int loser = loss.ordered() ? applying.changes().origin() : references.writer(loss.row());
     int winner = window.originOf(loss.winner());
+    // A copy's origin can log it before it is ordered, so all nodes name the first change.
+    long position = doubles.getOrDefault(image.keyHash(), applying.position());
     Conflict entry =
-        new Conflict(
-            image, loser, winner == loser ? 0 : winner, applying.position(), reason, survivor);
-    if (loss.ordered()) {
+        new Conflict(image, loser, winner == loser ? 0 : winner, position, reason, survivor);
+    if (loss.ordered()
+        || (doubles.containsKey(image.keyHash()) && target.isInFlight(tx.row(loss.row())))) {
       tx.conflict(entry);
     } else {
       target.logPending(entry);
