@@ -29,7 +29,7 @@ def conclude(run, tables, more):
     verdict = "no anomaly"
     if told:
         verdict = f"{len(run.anomalies)} anomalies: {dict(Counter(anomaly.kind for anomaly in run.anomalies))}"
-        print(*told, *run.faults.log[-12:], f"files, logs and journals: {run.cluster.home}", sep="\n")
+        print(*run.faults.log[-12:], *told, f"files, logs and journals: {run.cluster.home}", sep="\n")
     if run.chosen.report:
         write(run.chosen.report, f"Torture with seed {run.chosen.seed}: {verdict}", {
             "Again": {"command": shlex.join(["scripts/torture", *sys.argv[1:], f"--seed={run.chosen.seed}"])},
