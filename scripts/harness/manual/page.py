@@ -66,10 +66,12 @@ def _included(page: Path, link: str, place: str) -> list[Step]:
 def _directed(step: Step, verb: str, argument: str) -> Step:
     if not verb:
         return step
-    if verb not in ("skip", "save", "append") or not argument:
-        raise PageError(f"{step.place}: expected `skip REASON`, `save FILE` or `append FILE`")
+    if verb not in ("skip", "by", "save", "append") or not argument:
+        raise PageError(f"{step.place}: expected `skip REASON`, `by CHECK`, `save FILE` or `append FILE`")
     if verb == "skip":
         return replace(step, skipped=argument)
+    if verb == "by":
+        return replace(step, skipped=f"scripts/check {argument} runs it")
     redirection = ">" if verb == "save" else ">>"
     return replace(step, commands=f"printf %s {shlex.quote(step.commands)} {redirection} {shlex.quote(argument)}\n")
 

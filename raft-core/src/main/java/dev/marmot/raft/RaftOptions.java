@@ -1,6 +1,7 @@
 package dev.marmot.raft;
 
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -96,6 +97,25 @@ public record RaftOptions(
         handlers,
         retention,
         true,
+        trust,
+        largeEntries);
+  }
+
+  /** The same, answering one more call. */
+  public RaftOptions answering(Map.Entry<String, PeerHandler> handler) {
+    Map<String, PeerHandler> all = new HashMap<>(handlers);
+    all.put(handler.getKey(), handler.getValue());
+    return new RaftOptions(
+        cluster,
+        self,
+        members,
+        bindHost,
+        bindPort,
+        directory,
+        shards,
+        all,
+        retention,
+        join,
         trust,
         largeEntries);
   }

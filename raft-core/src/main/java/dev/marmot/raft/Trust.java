@@ -1,5 +1,7 @@
 package dev.marmot.raft;
 
+import java.io.IOException;
+import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
@@ -12,8 +14,13 @@ import javax.net.ssl.SSLContext;
  * @param tls certificates; empty: connections are in plain text
  * @param secret what all nodes of the cluster know; empty: none is asked for
  * @param removed whether a node was taken out of the cluster for ever; asked for each of its calls
+ * @param applicants serves those who ask for a certificate; empty: they are refused
  */
-public record Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate<NodeId> removed) {
+public record Trust(
+    Optional<Tls> tls,
+    Optional<ClusterSecret> secret,
+    Predicate<NodeId> removed,
+    Optional<Applicants> applicants) {
   /** Everybody is who he says. */
   public static final Trust NONE = of(Optional.empty(), Optional.empty());
 
@@ -31,6 +38,25 @@ public record Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate
     void check(X509Certificate[] chain, Optional<NodeId> node) throws CertificateException;
   }
 
+  /** Serves connections that never reach a call between nodes. Thread-safe. */
+  @FunctionalInterface
+  public interface Applicants {
+    /** The first byte of such a connection. */
+    int MARK = 'J';
+
+    /** Called after that byte, on a thread of its own. The port closes the socket within 10 s. */
+    void serve(Socket caller) throws IOException;
+  }
+
+  public Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate<NodeId> removed) {
+    this(tls, secret, removed, Optional.empty());
+  }
+
+  /** The same on a node that issues certificates. */
+  public Trust serving(Applicants callers) {
+    return new Trust(tls, secret, removed, Optional.of(callers));
+  }
+
   /** Of a node that knows of no removal. */
   public static Trust of(Optional<Tls> tls, Optional<ClusterSecret> secret) {
     return new Trust(tls, secret, node -> false);
@@ -38,7 +64,7 @@ public record Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate
 
   /** The same, except for nodes that were removed. */
   public Trust except(Predicate<NodeId> gone) {
-    return new Trust(tls, secret, gone);
+    return new Trust(tls, secret, gone, applicants);
   }
 
   /** Whether a caller has to prove anything. */

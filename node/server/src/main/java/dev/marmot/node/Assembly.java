@@ -14,6 +14,7 @@ import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.join.Registrar;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.peer.ConflictArchiver;
@@ -50,6 +51,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.store.ConflictRetention;
 import dev.marmot.sqlite.store.SchemaView;
@@ -79,6 +81,7 @@ final class Assembly {
   private final LongWork work = new LongWork();
   private final ProxyAssembly proxy;
   private final HistoryRecorder history;
+  private final Registrar registrar;
   private final Consumer<Throwable> failed;
 
   /**
@@ -94,6 +97,7 @@ final class Assembly {
     this.proxy = new ProxyAssembly(config);
     this.history = new HistoryRecorder(self);
     this.failed = failed;
+    this.registrar = parts.add(new Registrar(config));
   }
 
   /** Builds all parts, and starts them. */
@@ -130,11 +134,7 @@ final class Assembly {
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
-        parts.add(
-            RatisNode.open(
-                new ProtocolSettings(config, prepared).raft(directory, handlers),
-                replicator,
-                failed));
+        openRaft(new ProtocolSettings(config, prepared).raft(directory, handlers), replicator);
     parts.add(replicator); // ends before the logs that it reads and proposes to
     Feed feed = parts.add(new Feed(config, store, replicator, raft, dealer, saver(replicator)));
     late.raft().complete(raft);
@@ -151,6 +151,10 @@ final class Assembly {
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
     return serve(node, opened, late, meters);
+  }
+
+  private RaftNode openRaft(RaftOptions options, Replicator replicator) throws IOException {
+    return parts.add(registrar.open(options, all -> RatisNode.open(all, replicator, failed)));
   }
 
   @SafeVarargs
@@ -228,6 +232,7 @@ final class Assembly {
     health.start();
     parts.add(history).start(control::members);
     parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
+    registrar.addTo(control.handlers());
     meters.beforePush(control::metrics);
     proxy.start(node.identity(), raft, node.primaries(), meters, parts);
     return control;

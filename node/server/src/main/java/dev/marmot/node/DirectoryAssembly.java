@@ -70,6 +70,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     MemberHealth health = member.watch(raft, data, history);
     availability.tryRelease(raft, member.latePeers.join(), member.directory);
     DirectoryControl control = new DirectoryControl(config, raft, health, data, meters, history);
+    member.registrar.addTo(control.handlers());
     meters.beforePush(control::metrics);
     proxy.start(identity, raft, primaries, meters, parts);
     return control;

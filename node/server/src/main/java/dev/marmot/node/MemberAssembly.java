@@ -9,6 +9,7 @@ import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.join.Registrar;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerWatch;
@@ -45,6 +46,7 @@ final class MemberAssembly {
   final MemberStart start;
   final ClusterFormat format;
   final TurnDealer dealer;
+  final Registrar registrar;
 
   // Other nodes may call before these exist.
   final CompletableFuture<RaftNode> lateRaft = new CompletableFuture<>();
@@ -69,6 +71,7 @@ final class MemberAssembly {
     this.config = config;
     this.parts = parts;
     this.failed = failed;
+    this.registrar = parts.add(new Registrar(config));
     this.directory = parts.add(NodeDirectory.open(config.raft().directory()));
     this.start = MemberStart.prepare(config, directory, progress);
     progress.accept("opening the raft logs");
@@ -109,7 +112,10 @@ final class MemberAssembly {
             .withLargeEntries(identity.getFromFormatOne())
             .withTrust(config.security().trust().except(node -> removed.test(node.value())));
     RaftNode raft =
-        parts.add(RatisNode.open(start.joining() ? options.joining() : options, listener, failed));
+        parts.add(
+            registrar.open(
+                start.joining() ? options.joining() : options,
+                all -> RatisNode.open(all, listener, failed)));
     lateRaft.complete(raft);
     return raft;
   }

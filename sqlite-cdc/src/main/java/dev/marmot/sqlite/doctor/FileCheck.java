@@ -24,6 +24,9 @@ final class FileCheck {
   /** The versions without the WAL-reset bug (sqlite.org/wal.html#walresetbug). */
   static final String SAFE_VERSIONS = "3.51.3 or newer, or the backports 3.50.7 and 3.44.6";
 
+  static final String OLDER_VERSION =
+      "If yours is older, use --data-dir, or put a newer libsqlite3 in the application's LD_LIBRARY_PATH";
+
   private static final String FILE = "file";
   private static final int REPORTED = 5;
   private static final Pattern NETWORK =
@@ -225,7 +228,7 @@ final class FileCheck {
         subject,
         "most older SQLite versions have the rare WAL-reset bug, which can corrupt a file that two"
             + " connections write; Marmot is the second one",
-        "use SQLite " + SAFE_VERSIONS);
+        "use SQLite " + SAFE_VERSIONS + ". " + OLDER_VERSION);
   }
 
   private List<String> texts(String sql) throws SQLException {

@@ -55,10 +55,17 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
 
   /** Summarises the report on the file of this name. */
   public static FileVerdict of(String file, Report report) {
+    return of(file, report, false);
+  }
+
+  /** The same; with one primary, it leaves out what concerns only concurrent writers. */
+  public static FileVerdict of(String file, Report report, boolean onePrimary) {
     List<Finding> losses =
         report.findings().stream().filter(f -> LOSSES.containsKey(f.topic())).toList();
     List<String> options =
-        about(report, Topic.AUTOINCREMENT).isEmpty() && about(report, Topic.COLLIDING_KEY).isEmpty()
+        onePrimary
+                || (about(report, Topic.AUTOINCREMENT).isEmpty()
+                    && about(report, Topic.COLLIDING_KEY).isEmpty())
             ? List.of()
             : List.of(KEY_BLOCKS);
     List<Line> lines = new ArrayList<>();
@@ -70,9 +77,13 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
       }
     }
     if (!report.replicated().isEmpty()) {
-      lines.addAll(writers(report, losses));
+      lines.addAll(
+          onePrimary
+              ? List.of(
+                  essential("Writers: one primary (--writers primary), so no writes conflict."))
+              : writers(report, losses));
       List<Finding> counters = about(report, Topic.COUNTER_NAME);
-      if (!counters.isEmpty()) {
+      if (!onePrimary && !counters.isEmpty()) {
         lines.add(
             new Line(
                 Rank.WARNING,
@@ -83,6 +94,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     }
     groups.stream()
         .filter(group -> group.level() == Level.WARNING && !LOSSES.containsKey(group.topic()))
+        .filter(group -> !onePrimary || group.topic() != Topic.CHOSEN_KEY)
         .forEach(group -> lines.add(warning(group)));
     return new FileVerdict(!losses.isEmpty(), options, fit(lines));
   }
@@ -119,12 +131,13 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
       List<Finding> unique = about(report, Topic.UNIQUE);
       return List.of(
           essential(
-              "Writers: several nodes, if they write different rows"
+              "Writers: several nodes (--writers all), if they write different rows"
                   + (unique.isEmpty() ? "" : " and different UNIQUE values (" + names(unique) + ")")
-                  + "; otherwise one node."));
+                  + "; otherwise set --writers primary."));
     }
     List<Line> lines = new ArrayList<>();
-    lines.add(essential("Writers: ONE NODE ONLY. With several writing nodes:"));
+    lines.add(
+        essential("Writers: ONE NODE ONLY; set --writers primary. With several writing nodes:"));
     for (Topic topic : losses.stream().map(Finding::topic).distinct().sorted().toList()) {
       List<Finding> found = about(report, topic);
       lines.add(new Line(Rank.LOSS, "  " + names(found) + ": " + LOSSES.get(topic), found.size()));
@@ -144,7 +157,12 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
             "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no"
                 + " journal mode but WAL."));
     lines.add(
-        essential("Use SQLite " + FileCheck.SAFE_VERSIONS + "; others can corrupt the file."));
+        essential(
+            "Use SQLite "
+                + FileCheck.SAFE_VERSIONS
+                + "; others can corrupt the file. "
+                + FileCheck.OLDER_VERSION
+                + "."));
     return lines;
   }
 

@@ -45,6 +45,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     COUNTER,
     /** A column whose name suggests a counter. */
     COUNTER_NAME,
+    /** A referenced key that two nodes can give to different rows. */
+    CHOSEN_KEY,
     /** Another tool that needs a setting. */
     TOOL,
     /** A stored value that depends on the SQLite version. */

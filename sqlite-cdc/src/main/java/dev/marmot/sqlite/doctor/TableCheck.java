@@ -120,6 +120,7 @@ final class TableCheck {
       countedKey(subject, autoincrement.contains(table.name()));
     } else if (isReferenced(table)) {
       findings.warning(
+          Topic.CHOSEN_KEY,
           subject,
           "the application chooses its keys, and other rows reference them: where two nodes insert different rows under one key, the children of both belong to the later row",
           "use keys that are unique across nodes, such as UUIDs, or insert on one node only"

@@ -46,8 +46,20 @@ class FileVerdictTest {
     assertThat(verdict.lines())
         .startsWith(
             "app.db: can be replicated (1 table replicates)",
-            "Writers: several nodes, if they write different rows and different UNIQUE values"
-                + " (table t); otherwise one node.");
+            "Writers: several nodes (--writers all), if they write different rows and different UNIQUE values"
+                + " (table t); otherwise set --writers primary.");
+  }
+
+  @Test
+  void onePrimary_getsNoAdviceAboutConcurrentWriters() throws SQLException {
+    Report report =
+        report(
+            "CREATE TABLE invoice(k TEXT PRIMARY KEY, view_count INT); CREATE TABLE line(invoice TEXT REFERENCES invoice, lineNo INT, PRIMARY KEY(invoice, lineNo))");
+    assertThat(FileVerdict.of("app.db", report).lines().toString())
+        .contains("concurrent inserts", "chooses its keys");
+    assertThat(FileVerdict.of("app.db", report, true).lines().toString())
+        .contains("--writers primary", "LD_LIBRARY_PATH")
+        .doesNotContain("concurrent", "chooses its keys", "counters");
   }
 
   @Test
@@ -75,7 +87,7 @@ class FileVerdictTest {
 
     assertThat(verdict.lines().subList(1, 3))
         .containsExactly(
-            "Writers: ONE NODE ONLY. With several writing nodes:",
+            "Writers: ONE NODE ONLY; set --writers primary. With several writing nodes:",
             "  tables issue, line, page: concurrent inserts can take the same next number; a row is"
                 + " lost");
   }

@@ -60,7 +60,7 @@ public record BenchReport(JsonObject setting, List<Measurement> measurements) {
     return new BenchReport(runs.get(0).setting.copy().put("runs", runs.size()), middle);
   }
 
-  private static OptionalDouble middle(DoubleStream values) {
+  static OptionalDouble middle(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     return sorted.length == 0
         ? OptionalDouble.empty()

@@ -103,9 +103,7 @@ final class DirectoryCosts implements AutoCloseable {
       values[turn] = value.getAsDouble();
       baselines[turn] = baseline.getAsDouble();
     }
-    Arrays.sort(values);
-    Arrays.sort(baselines);
-    return Measurement.of(what, values[TURNS / 2], unit, baselines[TURNS / 2]);
+    return new Measurement(what, BenchReport.middle(Arrays.stream(values)).orElseThrow(), unit, BenchReport.middle(Arrays.stream(baselines)));
   }
 
   private List<Measurement> besideRows() {

@@ -5,6 +5,7 @@ import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.Settings.Setting;
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.text.Escapes;
 import io.vertx.core.json.JsonObject;
 import java.time.Instant;
@@ -37,7 +38,7 @@ final class ConfigCommand {
     @Parameters(
         paramLabel = "FILE",
         arity = "0..1",
-        description = "Configuration file; default: MARMOT_CONFIG.")
+        description = "Configuration file; default: MARMOT_CONFIG, or that of init or join.")
     private @Nullable String file;
 
     OfFile(Environment environment) {
@@ -47,7 +48,9 @@ final class ConfigCommand {
     final Settings settings() {
       return RunOptions.all(
           RunCommand.spec(environment),
-          file == null ? Map.of() : Map.of(NodeOptions.CONFIG, file),
+          file == null
+              ? new InstalledNode(environment).complete(Map.of())
+              : Map.of(NodeOptions.CONFIG, file),
           environment.variables());
     }
   }
@@ -88,7 +91,12 @@ final class ConfigCommand {
     @Override
     public Integer call() {
       Map<String, Setting> all = new LinkedHashMap<>(new TreeMap<>(settings().all()));
-      all.put("auth-key", secret("AUTH_KEY"));
+      Setting state = all.get(StateDirectory.OPTION);
+      all.put(
+          "auth-key",
+          state == null || environment.authKey().isSet()
+              ? secret("AUTH_KEY")
+              : new Setting("set", state.value()));
       all.put("cluster-secret", secret(NodeConfigLoader.CLUSTER_SECRET));
       TextTable table = new TextTable().row("OPTION", "VALUE", "FROM");
       JsonObject object = new JsonObject();

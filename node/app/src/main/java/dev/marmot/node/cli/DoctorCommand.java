@@ -60,6 +60,12 @@ final class DoctorCommand implements Callable<Integer> {
       description = "Excluded tables or paths, as for marmot run.")
   private List<String> excluded = List.of();
 
+  @Option(
+      names = "--writers",
+      paramLabel = "all|primary",
+      description = "Advise for this mode of marmot run; default all.")
+  private String writers = "all";
+
   @Option(names = "--quick", description = "Skip the integrity check, which reads every page.")
   private boolean quick;
 
@@ -82,6 +88,10 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (!writers.strip().matches("(?i)all|primary")) {
+      throw new ControlException(
+          Kind.INVALID, "writers: must be one of all, primary (got " + writers + ")");
+    }
     if (directory != null) {
       return examine(directory.toAbsolutePath().normalize());
     }
@@ -91,7 +101,8 @@ final class DoctorCommand implements Callable<Integer> {
       return plan(path, script);
     }
     Report report = new Doctor(excluded(), !quick).examine(path);
-    FileVerdict verdict = FileVerdict.of(path.toString(), report);
+    FileVerdict verdict =
+        FileVerdict.of(path.toString(), report, writers.strip().equalsIgnoreCase("primary"));
     environment
         .out()
         .println(json ? ProtoJson.pretty(message(path, report, verdict)) : text(report, verdict));

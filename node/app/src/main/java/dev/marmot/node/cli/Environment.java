@@ -40,11 +40,13 @@ record Environment(
   }
 
   /** Throws {@link IllegalArgumentException} when a file cannot be used. */
-  ClientTls clientTls(String host) {
+  ClientTls clientTls(String host, Optional<Path> defaultAuthority) {
     SystemAuthorities.install(variables);
     return new ClientTls(
         variable("MARMOT_PANE_CA")
-            .map(file -> Authorities.watch(Path.of(file)).get().forServer(host)),
+            .map(Path::of)
+            .or(() -> defaultAuthority)
+            .map(file -> Authorities.watch(file).get().forServer(host)),
         variable("MARMOT_CLIENT_CERT")
             .map(file -> KeyedCertificate.watch(Path.of(file), clientKey()).get()));
   }

@@ -5,6 +5,7 @@ import dev.marmot.node.config.InvalidConfigException;
 import dev.marmot.node.control.ProtoJson;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.node.text.PathFaults;
+import dev.marmot.node.trust.JoinToken;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -16,6 +17,10 @@ import java.util.List;
  * A command that was not done: what the process ends with, and what the operator reads. Immutable.
  */
 record Failure(ExitCode code, List<String> lines) {
+  Failure {
+    lines = lines.stream().map(JoinToken::mask).toList();
+  }
+
   Failure(ExitCode code, String message) {
     this(code, List.of(message));
   }

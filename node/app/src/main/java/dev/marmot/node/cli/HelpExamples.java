@@ -8,10 +8,32 @@ final class HelpExamples {
   /** Each example is a comment and one shell command. */
   private static final String ALL =
       """
+      # Set up the first server of a cluster that shares a database.
+      marmot init /var/lib/shop/shop.db --service
+      # Make an application highly available, with all its files.
+      marmot init /var/lib/ntfy --exec 'ntfy serve' \\
+        --proxy 0.0.0.0:8080 --proxy-to 127.0.0.1:2586 --service
+      # Add this server, with the token that init has printed.
+      marmot join --to alpha:8610 --token-file token --db-path /var/lib/shop/shop.db
+      # Take the place of node 1, whose server is lost.
+      marmot join --to beta:8610 --token-file token --db-path shop.db --replace 1
+      # Print the command for a new server.
+      marmot token create --ttl 1h
+      # See which tokens are valid.
+      marmot token list
+      # Revoke one.
+      marmot token revoke 5f0c22e1
       # Start a single-node cluster.
       marmot run --node-id 1 app.db
-      # Start node 1 of a new three-node cluster.
+      # Write on every node: start node 1 of three.
       marmot run --node-id 1 app.db --cluster-secret-file secret \\
+        --bootstrap 1@alpha:8610,2@beta:8610,3@gamma:8610
+      # Make an application highly available: start node 1 of three.
+      marmot run --node-id 1 --data-dir /var/lib/ntfy --exec 'ntfy serve' \\
+        --proxy 0.0.0.0:8080 --proxy-to 127.0.0.1:2586 --cluster-secret-file secret \\
+        --bootstrap 1@alpha:8610,2@beta:8610,3@gamma:8610
+      # Write on one node, and read on all.
+      marmot run --node-id 1 app.db --writers primary --cluster-secret-file secret \\
         --bootstrap 1@alpha:8610,2@beta:8610,3@gamma:8610
       # Add node 4 to a running cluster.
       marmot run --node-id 4 app.db --cluster-secret-file secret \\

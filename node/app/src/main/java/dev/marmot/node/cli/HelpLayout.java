@@ -18,17 +18,16 @@ final class HelpLayout {
   private static final String DEFAULT_GROUP = "Other commands";
   private static final List<TaskGroup> GROUPS =
       List.of(
-          TaskGroup.of("Set up and run", "demo doctor config run cleanup"),
+          TaskGroup.of("Set up and run", "demo doctor init join config run cleanup"),
           TaskGroup.of("Monitor", "status top events log-level work support-bundle"),
           TaskGroup.of("Wait for replication", "barrier position wait"),
           TaskGroup.of(
               "Check and repair data", "verify conflicts policy held retry removals schema"),
           TaskGroup.of(
-              "Manage the cluster",
-              "primary writers shards move drain rebalance join remove voting"),
+              "Manage the cluster", "primary writers shards move drain rebalance remove voting"),
           TaskGroup.of("Back up and recover", "snapshot reset recover"),
           TaskGroup.of("Stream changes", "feed watch"),
-          TaskGroup.of("Secure the cluster", "certs user"),
+          TaskGroup.of("Secure the cluster", "token certs user"),
           TaskGroup.of("Tools", "sql bench completion help"));
 
   private record TaskGroup(String heading, List<String> commands) {
@@ -48,6 +47,15 @@ final class HelpLayout {
     usage.sectionKeys(sections);
     usage.sectionMap().put(SECTION_KEY_COMMAND_LIST, HelpLayout::commands);
     usage.sectionMap().put(EXAMPLES, HelpLayout::examples);
+    if (command.getCommand() instanceof RunCommand) {
+      usage.abbreviateSynopsis(true);
+      usage
+          .sectionMap()
+          .put(
+              UsageMessageSpec.SECTION_KEY_OPTION_LIST,
+              help -> OptionGroups.render(help, examples(help)));
+      usage.sectionMap().put(EXAMPLES, help -> "");
+    }
     if (command.getCommand() instanceof CommandLine.HelpCommand) {
       usage.header(new String[0]).description("Shows the help of a command.");
     }

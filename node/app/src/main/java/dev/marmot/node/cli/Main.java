@@ -32,7 +32,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     footer = {
-      "%nCredentials for the control API come from the environment: AUTH_KEY, or"
+      "%nAfter init or join, commands find the local node and its credentials. Otherwise credentials come from the environment: AUTH_KEY, or"
           + " MARMOT_USER and MARMOT_PASSWORD, or MARMOT_CLIENT_CERT and MARMOT_CLIENT_KEY."
           + " MARMOT_PANE_CA names the CA file that verifies its TLS certificate.",
       "%nRun 'marmot COMMAND --help' for options and examples."
@@ -70,7 +70,7 @@ public final class Main implements Runnable {
       names = "--pane",
       paramLabel = "HOST:PORT",
       description =
-          "Control API address of the node; default localhost:6010. May also follow the"
+          "Control API address of the node; default: the one set up on this server, or localhost:6010. May also follow the"
               + " command.")
   private @Nullable String pane;
 
@@ -139,6 +139,7 @@ public final class Main implements Runnable {
 
   private static Map<String, Supplier<Object>> commands(Environment environment) {
     Map<String, Supplier<Object>> all = new LinkedHashMap<>();
+    all.put("init", () -> SetupOptions.describe(new InitCommand(environment)));
     all.put("run", () -> RunCommand.spec(environment));
     all.put("status", () -> new StatusCommand(environment));
     all.put("primary", () -> PrimaryCommand.line(environment));
@@ -158,7 +159,8 @@ public final class Main implements Runnable {
     all.put("move", () -> new MoveCommand(environment));
     all.put("drain", () -> new DrainCommand(environment));
     all.put("rebalance", () -> new RebalanceCommand(environment));
-    all.put("join", () -> new JoinCommand(environment));
+    all.put("join", () -> SetupOptions.describe(new JoinCommand(environment)));
+    all.put("token", () -> TokenCommand.line(environment));
     all.put("remove", () -> new RemoveCommand(environment));
     all.put("voting", () -> new VotingCommand(environment));
     all.put("recover", () -> new RecoverCommand(environment));

@@ -4,6 +4,7 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,20 +23,29 @@ final class PaneOptions {
       names = "--pane",
       paramLabel = "HOST:PORT",
       description =
-          "Control API address of the node; default "
+          "Control API address of the node; default: the one set up on this server, or "
               + DEFAULT
               + ". Prefix with https:// for TLS. May also precede the command.")
   private @Nullable String pane;
 
   PaneClient open(Environment environment) {
-    String address = address();
+    Optional<String> given = address();
+    String address = given.orElse(DEFAULT);
+    InstalledNode installed = new InstalledNode(environment);
+    boolean explicit = given.isPresent() && environment.authorization().isSet();
+    Map<String, String> local = explicit ? Map.of() : installed.options();
     try {
       Address node = Address.parse(address.replaceFirst("^https?://(.*?)/?$", "$1"));
+      // The local node's key goes to no other address.
+      if (!local.isEmpty()
+          && (given.isEmpty() || node.canonical().equals(InstalledNode.pane(local).canonical()))) {
+        return installed.open(local);
+      }
       return PaneClient.open(
           node,
           environment.authorization(),
           address.startsWith("https://")
-              ? Optional.of(environment.clientTls(node.host()))
+              ? Optional.of(environment.clientTls(node.host(), Optional.empty()))
               : Optional.empty());
     } catch (IllegalArgumentException e) {
       throw new ControlException(
@@ -43,7 +53,7 @@ final class PaneOptions {
     }
   }
 
-  private String address() {
+  private Optional<String> address() {
     String before = ((Main) command.root().userObject()).pane();
     OptionSpec ofParent = command.parent() == null ? null : command.parent().findOption("--pane");
     if (before == null && ofParent != null) {
@@ -54,7 +64,7 @@ final class PaneOptions {
           Kind.INVALID,
           "pane: is given twice, as %s and as %s; give one of them".formatted(before, pane));
     }
-    return pane != null ? pane : before != null ? before : DEFAULT;
+    return Optional.ofNullable(pane != null ? pane : before);
   }
 
   /** Whether the command was given {@code --json}. */

@@ -6,9 +6,11 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.control.PaneServer;
+import dev.marmot.node.join.Restart;
 import dev.marmot.node.start.Starting;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.trust.SystemAuthorities;
@@ -16,6 +18,7 @@ import dev.marmot.node.units.Backoff;
 import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -49,17 +52,34 @@ final class RunCommand implements Callable<Integer> {
       String file = options.getOrDefault("db-path", "");
       return CleanupCommand.cleanup(environment, DatabaseOption.existing(file));
     }
+    start(options, () -> {});
+    return ExitCode.OK.number();
+  }
+
+  /**
+   * Runs the node of a state directory.
+   *
+   * @param listening called once its control API answers
+   */
+  static void start(Environment environment, StateDirectory state, Runnable listening)
+      throws IOException, InterruptedException {
+    RunCommand command = new RunCommand(environment);
+    var unused = RunSpec.describe(command.spec);
+    command.start(Map.of(NodeOptions.CONFIG, state.config().toString()), listening);
+  }
+
+  private void start(Map<String, String> options, Runnable listening)
+      throws IOException, InterruptedException {
     Map<String, String> values = settings(options).values();
     if (savesSnapshot(values)) {
       values.remove(ExecConfig.OPTION);
     }
     LogSetup.beforeFirstLine(values);
     SystemAuthorities.install(environment.variables());
-    NodeConfig config = NodeConfigLoader.load(values, environment.variables());
+    NodeConfig config = NodeConfigLoader.load(Restart.prepare(values), environment.variables());
     LogSetup.checked(values);
     Hangup.onSignal(() -> reload(config, settings(options).values()));
-    run(config, values);
-    return ExitCode.OK.number();
+    run(config, values, listening);
   }
 
   /** Nothing changes when anything is wrong. */
@@ -69,10 +89,12 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private Settings settings(Map<String, String> options) {
-    return RunOptions.all(spec, options, environment.variables());
+    return RunOptions.all(
+        spec, new InstalledNode(environment).complete(options), environment.variables());
   }
 
-  private void run(NodeConfig config, Map<String, String> options) throws Exception {
+  private void run(NodeConfig config, Map<String, String> options, Runnable listening)
+      throws IOException, InterruptedException {
     Logger log = LoggerFactory.getLogger("marmot");
     log.atInfo()
         .addKeyValue("version", Version.current())
@@ -83,6 +105,7 @@ final class RunCommand implements Callable<Integer> {
     // The pane first: whoever probes it must not kill a node that brings its database.
     Starting starting = new Starting(config);
     try (PaneServer pane = PaneServer.open(config.self().toString(), config.pane(), starting)) {
+      listening.run();
       if (config.raft().follow()) {
         log.atInfo().log("waiting to be told which cluster to join");
       }

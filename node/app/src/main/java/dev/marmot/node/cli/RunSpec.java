@@ -15,7 +15,7 @@ final class RunSpec {
   static CommandSpec describe(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Runs a node that replicates a SQLite database. The word run is optional. Long"
+            "Runs a node that replicates a SQLite database or a directory. Without options, it runs the node that marmot init or join has set up. The word run is optional. Long"
                 + " options take one dash or two.")
         .sortOptions(false);
     spec.mixinStandardHelpOptions(true);
@@ -33,7 +33,7 @@ final class RunSpec {
   }
 
   /** Reads as a text what picocli would read as a boolean; see {@link Arguments}. */
-  private static OptionSpec of(Option option) {
+  static OptionSpec of(Option option) {
     OptionSpec.Builder one =
         OptionSpec.builder("--" + option.name())
             .type(String.class)

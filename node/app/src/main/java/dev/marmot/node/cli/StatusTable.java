@@ -33,6 +33,9 @@ final class StatusTable {
     text.append('\n');
     TextTable facts =
         new TextTable().row("  version", status.getVersion()).row("  format", format(status));
+    if (status.hasToleratedFailures()) {
+      facts.row("  tolerates", tolerance(status));
+    }
     if (status.getMembersList().stream()
         .anyMatch(member -> member.getNode() == status.getNode() && member.getWitness())) {
       facts.row("  database", "none; this node is a witness");
@@ -67,6 +70,26 @@ final class StatusTable {
     return text.toString().stripTrailing();
   }
 
+  /** Completes "The cluster tolerates". */
+  static String tolerance(StatusReply status) {
+    List<MemberStatus> voters =
+        status.getMembersList().stream().filter(member -> !member.getNonVoting()).toList();
+    long up = voters.stream().filter(MemberStatus::getReachable).count();
+    int failures = status.getToleratedFailures();
+    String counted =
+        "%d of %s reachable".formatted(up, DirectoryVerdict.count(voters.size(), "voter"));
+    if (failures > 0) {
+      return DirectoryVerdict.count(failures, "node failure") + " now: " + counted;
+    }
+    String why =
+        failures < 0
+            ? ", which is no quorum"
+            : voters.size() < 3
+                ? "; it takes 3 to survive one"
+                : up == voters.size() ? ", but too few servers are replicating" : "";
+    return "no node failure now: " + counted + why;
+  }
+
   private static void directory(TextTable facts, StatusReply status) {
     DirectoryStatus directory = status.getDirectory();
     facts
@@ -89,11 +112,7 @@ final class StatusTable {
         .row("  writers", status.hasPrimary() ? PrimaryCommand.words(status.getPrimary()) : "-")
         .row(
             "  position",
-            index(status.getPositionIndex())
-                + " (term "
-                + status.getPositionTerm()
-                + "), epoch "
-                + status.getEpoch())
+            index(status.getPositionIndex()) + " (term " + status.getPositionTerm() + ")")
         .row(
             "  applied",
             status.getAppliedChangeSets()
@@ -107,17 +126,18 @@ final class StatusTable {
             status.getPendingChanges()
                 + " changes, "
                 + status.getChangeSetsInFlight()
-                + " change sets in flight, "
-                + status.getSplits()
-                + " split")
+                + " change sets in flight"
+                + (status.getSplits() == 0
+                    ? ""
+                    : "; " + status.getSplits() + " large ones were sent in parts"))
         .row(
-            "  kept",
+            "  conflicts",
             status.getConflicts()
-                + " conflicts, "
+                + " logged, "
                 + status.getHeldRows()
                 + " rejected rows, "
                 + status.getParkedRows()
-                + " deferred")
+                + " deferred rows")
         .row("  schema", schema(status.getSchema()));
   }
 
@@ -170,7 +190,7 @@ final class StatusTable {
   private static void members(StringBuilder text, List<MemberStatus> members) {
     TextTable table =
         new TextTable()
-            .row("NODE", "ADDRESS", "REACHABLE", "POSITION", "VERSION", "FORMAT", "WHY NOT");
+            .row("NODE", "ADDRESS", "REACHABLE", "POSITION", "VERSION", "FORMAT", "PROBLEM");
     for (MemberStatus member : members) {
       table.row(
           name(member),

@@ -90,7 +90,7 @@ class ReadOnlyCommandsTest {
           ("run,retry,removals accept,removals retry,schema apply,move,drain,rebalance,join,remove,"
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
-                  + "policy add,policy remove,"
+                  + "policy add,policy remove,init,token create,token revoke,"
                   + "primary move,primary keep-unsent,writers,conflicts restore,voting,demo,bench,warm-up")
               .split(",", -1));
 
@@ -114,6 +114,9 @@ class ReadOnlyCommandsTest {
         Stream.of(READ_FILES, ASK_A_NODE, PREVIEW_A_RESET).flatMap(List::stream).toList();
 
     assertThat(commands.keySet()).containsAll(CHANGE);
+    assertThat(commands.remove("token list"))
+        .as("SetupTest has its case, on a node from init")
+        .isNotNull();
     commands.forEach(
         (name, command) -> {
           boolean dryRun =

@@ -42,6 +42,7 @@ record ObservedSurface(
       case "proxy" -> proxy(rest);
       case "metrics" -> metrics(rest);
       case "start" -> cluster.start(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
+      case "resume" -> cluster.resume(Integer.parseInt(rest));
       case "sql" -> cluster.sql(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
       case "concurrently" -> concurrently(rest);
       case "write" -> write(rest.split(" ", 2));

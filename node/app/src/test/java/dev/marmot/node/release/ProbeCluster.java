@@ -71,6 +71,15 @@ final class ProbeCluster implements AutoCloseable {
     nodes.put(id, program.start(VARIABLES, words(all.toString().replace("$id", "" + id)), log(id)));
   }
 
+  /** Starts a node that {@code marmot init} has set up, and waits for it. */
+  void resume(int id) throws Exception {
+    List<String> words = words("run --state-dir $dir/state" + id);
+    if (program.knows(words)) {
+      nodes.put(id, program.start(VARIABLES, words, log(id)));
+      awaitAnswer("$pane" + id + "/readyz", "ready");
+    }
+  }
+
   Path log(int id) {
     return directory.resolve("n" + id + ".log");
   }

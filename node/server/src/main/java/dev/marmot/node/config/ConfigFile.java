@@ -43,6 +43,29 @@ public final class ConfigFile {
     return new ConfigFile(file).values(hint);
   }
 
+  /** Returns the text that {@link #read} turns into these options. */
+  public static String format(Map<String, String> options) {
+    StringBuilder text =
+        new StringBuilder("# Options of `marmot run`. Restart the node after a change.\n");
+    new TreeMap<>(options)
+        .forEach(
+            (name, value) -> text.append(name).append(": ").append(quoted(value)).append('\n'));
+    return text.toString();
+  }
+
+  private static String quoted(String value) {
+    return value
+        .codePoints()
+        .mapToObj(
+            point ->
+                point == '"' || point == '\\'
+                    ? "\\" + (char) point
+                    : Character.isISOControl(point)
+                        ? "\\x%02x".formatted(point)
+                        : Character.toString(point))
+        .collect(Collectors.joining("", "\"", "\""));
+  }
+
   private Map<String, String> values(UnaryOperator<String> hint) {
     Object content = load();
     if (content == null) {

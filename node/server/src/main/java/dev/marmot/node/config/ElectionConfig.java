@@ -29,7 +29,7 @@ public record ElectionConfig(
         spec,
         "writers",
         "all|primary",
-        "Which nodes may write; default all. Later changes need marmot writers.");
+        "Which nodes may write: all (default), or one primary that fails over, so that writes never conflict. Later changes need marmot writers.");
     NodeOptions.value(
         spec,
         "standby-writes",

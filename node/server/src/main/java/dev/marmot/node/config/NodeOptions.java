@@ -79,7 +79,7 @@ public final class NodeOptions {
   /** In the order of the help text. */
   public static List<Option> all() {
     List<Option> spec = new ArrayList<>();
-    value(spec, "db-path", "FILE", "Alternative to FILE.");
+    value(spec, "db-path", "FILE", "SQLite database whose rows replicate; alternative to FILE.");
     DirectoryConfig.describe(spec);
     value(
         spec,
@@ -87,6 +87,11 @@ public final class NodeOptions {
         "FILE",
         "YAML file of options, such as `db-path: /srv/app.db`. Environment variables"
             + " (MARMOT_DB_PATH) override it, and flags override both.");
+    value(
+        spec,
+        StateDirectory.OPTION,
+        "DIR",
+        "Configuration and credentials from marmot init or join; default ~/.local/state/marmot, or /var/lib/marmot for root.");
     value(
         spec,
         "node-id",

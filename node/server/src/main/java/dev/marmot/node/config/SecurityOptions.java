@@ -89,12 +89,21 @@ final class SecurityOptions {
             && together("pane-client-ca", "pane-tls-cert", "users-file");
     return new PaneConfig(
         bind,
-        AuthKey.of(environment.getOrDefault("AUTH_KEY", "")),
+        authKey(),
         values.read("users-file", file -> Users.watch(Path.of(file))),
         tls,
         clients
             ? values.read("pane-client-ca", file -> Authorities.watch(Path.of(file)))
             : Optional.empty());
+  }
+
+  private AuthKey authKey() {
+    AuthKey given = AuthKey.of(environment.getOrDefault("AUTH_KEY", ""));
+    return given.isSet() || values.given(StateDirectory.OPTION).orElse("").isEmpty()
+        ? given
+        : values
+            .read(StateDirectory.OPTION, path -> new StateDirectory(Path.of(path)).authKey())
+            .orElse(given);
   }
 
   /** What works, and should not be so. */

@@ -24,7 +24,8 @@ final class Access {
   /** How to authenticate, as HTTP says it in a 401. */
   static final String CHALLENGE = "Bearer realm=\"marmot control pane\"";
 
-  static final String ADVICE = "set AUTH_KEY to the node's, or MARMOT_USER and MARMOT_PASSWORD";
+  static final String ADVICE =
+      "set AUTH_KEY to the node's, or MARMOT_USER and MARMOT_PASSWORD; after marmot init or join, run the command as the node's user";
   static final String CSRF_HEADER = "X-CSRF-Token";
 
   private final PaneConfig config;

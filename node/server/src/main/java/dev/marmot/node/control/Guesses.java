@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  * How often an address may be wrong about a key or password: ten times, then once in six seconds. A
  * guess counts before it is looked at, so that many at once get no further. Thread-safe.
  */
-final class Guesses {
+public final class Guesses {
   static final Duration EACH = Duration.ofSeconds(6);
 
   private static final int AT_ONCE = 10;
@@ -27,12 +27,12 @@ final class Guesses {
   @GuardedBy("this")
   private final Map<String, Long> forgotten = new LinkedHashMap<>(16, 0.75f, true);
 
-  Guesses(LongSupplier nanos) {
+  public Guesses(LongSupplier nanos) {
     this.nanos = nanos;
   }
 
   /** Whether one more may be looked at; it then counts as wrong. */
-  synchronized boolean take(InetAddress from) {
+  public synchronized boolean take(InetAddress from) {
     long now = nanos.getAsLong();
     long owed = Math.max(0, forgotten.getOrDefault(network(from), now) - now) + EACH.toNanos();
     if (owed > AT_ONCE * EACH.toNanos()) {
@@ -46,7 +46,7 @@ final class Guesses {
   }
 
   /** That one was right. The wrong ones before it still count. */
-  synchronized void giveBack(InetAddress from) {
+  public synchronized void giveBack(InetAddress from) {
     forgotten.computeIfPresent(network(from), (network, when) -> when - EACH.toNanos());
   }
 

@@ -103,7 +103,9 @@ final class HttpApi {
             .thenApply(reply -> ProtoJson.object((Message) reply));
     String prefer = request.getHeader("Prefer");
     boolean post = request.method().equals(HttpMethod.POST);
-    if (post && prefer != null && prefer.contains("respond-async")) { // RFC 7240
+    // Operators can read the results of jobs, and a token would give them all data.
+    boolean secret = method.equals(ControlGrpc.getCreateTokenMethod());
+    if (post && !secret && prefer != null && prefer.contains("respond-async")) { // RFC 7240
       String what = String.valueOf(method.getBareMethodName());
       JsonObject job = jobs.begin(what, answer, failure -> problem(Faults.of(failure)));
       request.response().putHeader("Location", "/api/v1/jobs?id=" + job.getLong("id"));

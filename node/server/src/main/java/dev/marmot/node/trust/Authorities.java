@@ -29,10 +29,14 @@ public record Authorities(X509TrustManager trust) {
   }
 
   static Authorities parse(String pem) {
+    return of(certificates(pem));
+  }
+
+  public static Authorities of(List<X509Certificate> certificates) {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
-      for (X509Certificate certificate : certificates(pem)) {
+      for (X509Certificate certificate : certificates) {
         store.setCertificateEntry("authority-" + store.size(), certificate);
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
@@ -45,7 +49,7 @@ public record Authorities(X509TrustManager trust) {
   }
 
   /** At least one. */
-  static List<X509Certificate> certificates(String pem) {
+  public static List<X509Certificate> certificates(String pem) {
     String why = "a file of certificates must have at least one, in PEM, and nothing else";
     try {
       List<X509Certificate> found =

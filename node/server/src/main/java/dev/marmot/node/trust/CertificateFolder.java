@@ -95,16 +95,27 @@ public record CertificateFolder(Path directory) {
   public String node(NodeId node, List<String> hosts, Duration valid)
       throws IOException, GeneralSecurityException {
     String name = NodeName.DEFAULT.of(node);
+    return issue(name, name, names(name, hosts), valid);
+  }
+
+  /** Returns a certificate in PEM for a node that keeps its private key. */
+  public String certify(NodeId node, PublicKey key, List<String> hosts, Duration valid)
+      throws GeneralSecurityException {
+    String name = NodeName.DEFAULT.of(node);
+    return pem(
+        "CERTIFICATE",
+        sign(new X500Principal("CN=" + name), key, names(name, hosts), valid).getEncoded());
+  }
+
+  private static List<String> names(String name, List<String> hosts) {
     for (String host : hosts) {
       if (host.matches("(?i)node-[0-9]+") && !host.equalsIgnoreCase(name)) {
         throw new IllegalArgumentException("the host " + host + " is the name of another node");
       }
     }
-    List<String> names =
-        Stream.concat(Stream.of(name, "localhost", "127.0.0.1", "::1"), hosts.stream())
-            .distinct()
-            .toList();
-    return issue(name, name, names, valid);
+    return Stream.concat(Stream.of(name, "localhost", "127.0.0.1", "::1"), hosts.stream())
+        .distinct()
+        .toList();
   }
 
   /** Makes the files of a user of the control pane, and returns their name. They name no node. */
@@ -143,11 +154,30 @@ public record CertificateFolder(Path directory) {
           "%s is none of the certificates in %s: %s".formatted(name, directory, issued()));
     }
     X509Certificate old = Authorities.certificates(Watched.read(certificate(name))).get(0);
+    String made = renewed(old, valid);
+    DurableFile.write(certificate(name), made.getBytes(StandardCharsets.US_ASCII));
+    return Authorities.certificates(made).get(0).getNotAfter().toInstant();
+  }
+
+  /** Returns a certificate in PEM for the same key and names. */
+  public String renewed(X509Certificate old, Duration valid) throws GeneralSecurityException {
     List<String> hosts = new ArrayList<>(NodeName.names(old, NodeName.DNS));
     hosts.addAll(NodeName.names(old, NodeName.IP_ADDRESS));
-    X509Certificate made = sign(old.getSubjectX500Principal(), old.getPublicKey(), hosts, valid);
-    write(certificate(name), "CERTIFICATE", made.getEncoded());
-    return made.getNotAfter().toInstant();
+    return pem(
+        "CERTIFICATE",
+        sign(old.getSubjectX500Principal(), old.getPublicKey(), hosts, valid).getEncoded());
+  }
+
+  /** Returns the public half of a key that has no certificate yet; the first call creates both. */
+  public byte[] publicKey(String name) throws IOException, GeneralSecurityException {
+    Path file = directory.resolve(name + ".pub");
+    if (!Files.exists(
+        file)) { // so no certificate can exist for a key that a killed process has left
+      KeyPair pair = newKeys();
+      write(key(name), "PRIVATE KEY", pair.getPrivate().getEncoded());
+      DurableFile.write(file, pair.getPublic().getEncoded());
+    }
+    return Files.readAllBytes(file);
   }
 
   private X509Certificate sign(
@@ -224,10 +254,13 @@ public record CertificateFolder(Path directory) {
     Files.setPosixFilePermissions(certificate(name), PosixFilePermissions.fromString("rw-r--r--"));
   }
 
-  /** As RFC 7468 has it. */
   private static void write(Path file, String label, byte[] content) throws IOException {
+    DurableFile.write(file, pem(label, content).getBytes(StandardCharsets.US_ASCII));
+  }
+
+  /** As RFC 7468 has it. */
+  private static String pem(String label, byte[] content) {
     String lines = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content);
-    String text = "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
-    DurableFile.write(file, text.getBytes(StandardCharsets.US_ASCII));
+    return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
   }
 }

@@ -46,8 +46,12 @@ public final class UrlSecrets {
         || (name.matches(".*(url|endpoint|proxy)") && value.matches("(?is).*(@|%40).*"));
   }
 
-  /** The text with each credential in a URL masked. Any query of a webhook counts as one. */
-  public static String mask(String text) {
+  /**
+   * The text with each join token, and each credential in a URL, masked. Any query of a webhook
+   * counts as one.
+   */
+  public static String mask(String given) {
+    String text = JoinToken.mask(given);
     if (!text.contains("://") && !text.contains("rclone:")) {
       return text;
     }

@@ -110,13 +110,25 @@ final class Handshake {
     return reply.getBody();
   }
 
-  /** As the end that was connected to. A caller that is refused is told why. */
-  Accepted answer() throws IOException {
+  /**
+   * As the end that was connected to. A caller that is refused is told why.
+   *
+   * @return empty if the caller is an applicant, who has been served
+   */
+  Optional<Accepted> answer() throws IOException {
     PushbackInputStream in = new PushbackInputStream(socket.getInputStream());
     int first = in.read();
     if (first < 0) {
       throw new EOFException();
     }
+    if (first == Trust.Applicants.MARK && trust.applicants().isPresent()) {
+      trust.applicants().get().serve(socket);
+      return Optional.empty();
+    }
+    return Optional.of(answer(first, in));
+  }
+
+  private Accepted answer(int first, PushbackInputStream in) throws IOException {
     in.unread(first);
     if (first != TLS_RECORD) {
       return answer(plain(in));

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledFuture;
@@ -101,9 +102,9 @@ public final class PeerServer implements AutoCloseable {
 
   private void serve(Socket caller, ScheduledFuture<?> deadline) {
     try {
-      Handshake.Accepted accepted = shakeHands(caller);
-      if (strangers.remove(caller) && deadline.cancel(false)) {
-        new PeerSession(accepted, service, Thread.currentThread().getName()).read();
+      Optional<Handshake.Accepted> accepted = shakeHands(caller);
+      if (accepted.isPresent() && strangers.remove(caller) && deadline.cancel(false)) {
+        new PeerSession(accepted.get(), service, Thread.currentThread().getName()).read();
       }
     } catch (IOException e) {
       log.atDebug().addKeyValue("reason", e.toString()).log("a connection did not begin");
@@ -113,7 +114,7 @@ public final class PeerServer implements AutoCloseable {
     }
   }
 
-  private Handshake.Accepted shakeHands(Socket caller) throws IOException {
+  private Optional<Handshake.Accepted> shakeHands(Socket caller) throws IOException {
     try {
       return new Handshake(caller, service.trust()).answer();
     } catch (DistrustException e) {

@@ -1,6 +1,7 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.Readiness;
 import dev.marmot.node.directory.ReplicatedDirectory;
@@ -101,6 +102,10 @@ public final class DirectoryControl implements ServerControl {
       throw needsRows();
     }
     return calls.handlers.call(method, request);
+  }
+
+  public CallHandlers handlers() {
+    return calls.handlers;
   }
 
   private ControlException needsRows() {

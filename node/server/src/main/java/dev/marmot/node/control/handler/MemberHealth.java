@@ -185,6 +185,7 @@ public final class MemberHealth {
                     .setExpiresMillis(end.toEpochMilli()));
     raft.status().forEach(one -> reply.addLogs(StatusHandler.log(one, applied(one))));
     data.describe(reply);
+    reply.setToleratedFailures(MemberStatuses.toleratedFailures(reply.getMembersList()));
     return reply.build();
   }
 }

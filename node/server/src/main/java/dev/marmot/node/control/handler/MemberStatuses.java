@@ -46,6 +46,30 @@ final class MemberStatuses {
     return members;
   }
 
+  /**
+   * How many more nodes may fail, whichever they are; -1 without a quorum. A node that is not
+   * replicating is no reserve, and one server with the data has to remain.
+   */
+  static int toleratedFailures(List<MemberStatus> members) {
+    List<MemberStatus> voters = members.stream().filter(member -> !member.getNonVoting()).toList();
+    int majority = voters.size() / 2 + 1;
+    if (voters.stream().filter(MemberStatus::getReachable).count() < majority) {
+      return -1;
+    }
+    List<MemberStatus> healthy =
+        voters.stream()
+            .filter(
+                member ->
+                    member.getReachable()
+                        && member
+                            .getSummary()
+                            .getState()
+                            .equals(NodeHealth.State.REPLICATING.name()))
+            .toList();
+    int servers = (int) healthy.stream().filter(member -> !member.getWitness()).count();
+    return Math.max(0, Math.min(healthy.size() - majority, servers - 1));
+  }
+
   private static MemberStatus.Builder other(Optional<Peer> peer) {
     MemberStatus.Builder status =
         MemberStatus.newBuilder()

@@ -134,6 +134,10 @@ public final class NodeControl implements ServerControl {
     return node.primaries();
   }
 
+  public CallHandlers handlers() {
+    return handlers;
+  }
+
   /** What this node tells the others of itself. */
   public NodeSummary summary() {
     return summaries.summary();

@@ -75,6 +75,7 @@ record StatusHandler(
     reply.addAllMembers(
         MemberStatuses.of(
             config.self(), node.raft(), node.peers(), state.position(), summaries.summary()));
+    reply.setToleratedFailures(MemberStatuses.toleratedFailures(reply.getMembersList()));
     return reply.build();
   }
 

@@ -1,0 +1,133 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.directory.DirectoryDoctor;
+import dev.marmot.directory.Exclusions;
+import dev.marmot.node.config.Address;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.join.Founder;
+import dev.marmot.node.trust.JoinToken;
+import dev.marmot.node.units.Lists;
+import dev.marmot.proto.v1.DoctorReport;
+import dev.marmot.sqlite.db.Extensions;
+import dev.marmot.sqlite.doctor.Doctor;
+import dev.marmot.sqlite.doctor.FileVerdict;
+import dev.marmot.sqlite.doctor.Report;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code marmot init}. Confined to the main thread. */
+@Command(
+    description =
+        "Sets up and starts the first server of a cluster. Checks the data, creates a CA, credentials and the configuration, and prints the command for the other servers. Takes the options of marmot run, too, and can be repeated.",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    abbreviateSynopsis = true)
+final class InitCommand implements Callable<Integer> {
+  private final Environment environment;
+
+  @Mixin private SetupOptions flags = new SetupOptions();
+
+  @Option(
+      names = "--force",
+      description = "Continue although part of the data cannot be replicated.")
+  private boolean force;
+
+  InitCommand(Environment environment) {
+    this.environment = environment;
+  }
+
+  @Override
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
+    ServerSetup setup = new ServerSetup(environment, flags);
+    boolean alone = setup.state.servers().isEmpty();
+    if (setup.options.containsKey("join") || (!alone && !setup.isRepeated())) {
+      throw setup.otherNode("a node that has joined a cluster");
+    }
+    Address advertise = setup.check(OwnAddress::detect);
+    if (alone && !setup.hasStarted() && !examine(setup.options) && !force) {
+      new Failure(
+              ExitCode.FINDINGS,
+              "nothing was set up; fix the problems above, leave those parts out with --exclude, or give --force")
+          .print(environment.err(), false);
+      return ExitCode.FINDINGS.number();
+    }
+    setup.createDirectories();
+    if (!setup.isRepeated()) {
+      Founder.create(setup.state, advertise);
+    }
+    Optional<JoinToken> token = alone ? Founder.firstToken(setup.state) : Optional.empty();
+    setup.save(Founder.NODE);
+    setup.start(
+        token
+            .map(it -> JoinText.of(it, List.of(advertise.toString()), setup.options, flags.service))
+            .orElse(List.of("To add a server: marmot token create")));
+    return ExitCode.OK.number();
+  }
+
+  /** Prints the verdict and chooses the writers; returns whether everything replicates. */
+  private boolean examine(Map<String, String> options) throws IOException {
+    List<String> excluded = Lists.parse(options.getOrDefault("exclude", ""));
+    String directory = options.get("data-dir");
+    Path data = Path.of(directory != null ? directory : options.getOrDefault("db-path", ""));
+    if (!Files.exists(data)
+        && (directory != null
+            || options.containsKey("create-db")
+            || options.containsKey("restore-from"))) {
+      print(List.of(data + " does not exist yet, so there is nothing to check."));
+      return true;
+    }
+    if (directory != null) {
+      DoctorReport report =
+          DirectoryVerdict.of(data, DirectoryDoctor.examine(data, new Exclusions(excluded)));
+      print(report.getVerdict().getLinesList());
+      print(
+          List.of(
+              "Writers: one primary, because a directory is copied by pages and files, which cannot merge."));
+      return report.getReplicates();
+    }
+    if (!Files.exists(data)) {
+      throw new ControlException(
+          Kind.INVALID,
+          "db-path: %s does not exist; correct the path, or begin with an empty database with --create-db"
+              .formatted(data));
+    }
+    Extensions.add(
+        Lists.parse(options.getOrDefault("load-extension", "")).stream().map(Path::of).toList());
+    Report report = new Doctor(TablePatterns.of(excluded), true).examine(data);
+    FileVerdict verdict =
+        FileVerdict.of(
+            data.toString(),
+            report,
+            options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary"));
+    print(
+        verdict.lines().stream()
+            .map(line -> line.replaceFirst("^--verbose", "marmot doctor --verbose"))
+            .toList());
+    if (!options.containsKey("writers") && (report.replicates() || force)) {
+      options.put("writers", verdict.singleWriter() ? "primary" : "all");
+      print(
+          List.of(
+              "Using --writers %s. `marmot writers` changes that later."
+                  .formatted(
+                      verdict.singleWriter()
+                          ? "primary, because of the tables above"
+                          : "all, because no table numbers its own rows or keeps counts by triggers")));
+    }
+    return report.replicates();
+  }
+
+  private void print(List<String> lines) {
+    lines.forEach(line -> environment.out().println(RowText.printable(line)));
+  }
+}

@@ -1,0 +1,37 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.join.ClusterOptions;
+import dev.marmot.node.trust.JoinToken;
+import java.util.List;
+import java.util.Map;
+
+/** The command that an operator copies to a new server. Pure functions. */
+final class JoinText {
+  private JoinText() {}
+
+  /** The token is in the environment, because all users see the arguments of a running node. */
+  static List<String> of(
+      JoinToken token, List<String> servers, Map<String, String> options, boolean service) {
+    String head =
+        "  MARMOT_TOKEN=%s marmot join --to %s"
+            .formatted(token.reveal(), quoted(String.join(",", servers)));
+    StringBuilder command = new StringBuilder(head);
+    ClusterOptions.copied(options)
+        .forEach(
+            (name, value) -> command.append(" --").append(name).append(' ').append(quoted(value)));
+    return List.of(
+        "",
+        "On each new server, run:",
+        "",
+        command + (service ? " --service" : ""),
+        "",
+        "Add --replace N to take the place of a lost node, or --witness to vote without the data.",
+        "The token gives access to all data until %s. To end that sooner: marmot token revoke %s"
+            .formatted(token.expires(), token.id()));
+  }
+
+  /** One word for a POSIX shell. */
+  static String quoted(String word) {
+    return word.matches("[\\w@%+:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+}

@@ -1,0 +1,252 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.ConfigFile;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.NodeOptions;
+import dev.marmot.node.config.Settings;
+import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.join.ClusterOptions;
+import dev.marmot.node.units.Booleans;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.NodeId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * The steps that {@code init} and {@code join} share, in the order of its methods. Confined to the
+ * main thread.
+ */
+final class ServerSetup {
+  /** A node that has started cannot change these by its configuration. */
+  private static final List<String> FIXED =
+      List.of("db-path", "data-dir", "raft-path", "witness", "cluster", "shards", "writers");
+
+  final StateDirectory state;
+
+  /** The stored options, overridden by the given ones. The caller completes them. */
+  final Map<String, String> options;
+
+  private final Environment environment;
+  private final SetupOptions flags;
+  private final Map<String, String> stored;
+  private Optional<SystemdService> service = Optional.empty();
+
+  ServerSetup(Environment environment, SetupOptions flags) {
+    Map<String, String> given = flags.read(environment);
+    this.environment = environment;
+    this.flags = flags;
+    this.state = StateDirectory.of(given).orElseGet(new InstalledNode(environment)::preferred);
+    this.stored = Files.exists(state.config()) ? InstalledNode.options(state) : Map.of();
+    this.options = new TreeMap<>(stored);
+    options.putAll(given);
+    if (isWitness()) { // so that the flag can be added to the printed command
+      options.keySet().removeAll(ClusterOptions.copied(options).keySet());
+    }
+    LogSetup.beforeFirstLine(options);
+    for (String name : FIXED) {
+      if (hasStarted()
+          && !options.getOrDefault(name, "").equalsIgnoreCase(stored.getOrDefault(name, ""))) {
+        throw otherNode(
+            "a node with %s=%s%s"
+                .formatted(
+                    name,
+                    stored.getOrDefault(name, "(not set)"),
+                    name.equals("writers") ? ", which `marmot writers` changes" : ""));
+      }
+    }
+  }
+
+  boolean isRepeated() {
+    return !stored.isEmpty();
+  }
+
+  /** Whether the stored node has a Raft directory. */
+  boolean hasStarted() {
+    return isRepeated()
+        && NodeDirectory.hasIdentity(raftPath(stored).resolve("node-" + stored.get("node-id")));
+  }
+
+  boolean isWitness() {
+    return Booleans.isTrue(options.getOrDefault("witness", ""));
+  }
+
+  ControlException otherNode(String which) {
+    return new ControlException(
+        Kind.INVALID,
+        "%s belongs to %s; start that node with `marmot run`, or give another --state-dir"
+            .formatted(state.path(), which));
+  }
+
+  /**
+   * Fills in the addresses and checks all options, before anything is created.
+   *
+   * @param host finds this server's address if none is given
+   * @return the address for the other nodes
+   */
+  Address check(Supplier<String> host) throws IOException {
+    Address advertise = OwnAddress.complete(options, host);
+    if (isWitness()
+        || options.containsKey(
+            "data-dir")) { // the parent of a directory is seldom the application's
+      options.putIfAbsent("raft-path", state.path().resolve("raft").toString());
+    }
+    Map<String, String> trial = new HashMap<>(options);
+    trial.keySet().removeIf(name -> name.matches("tls-.*|state-dir"));
+    trial.putAll(Map.of("node-id", "1", "insecure", "true"));
+    NodeConfig config = NodeConfigLoader.load(trial, environment.variables());
+    if (config.replicatesDirectory() && real(state.path()).startsWith(real(config.database()))) {
+      throw new ControlException(
+          Kind.INVALID,
+          "state-dir: %s lies inside %s, so its private key would be replicated; give another --state-dir"
+              .formatted(state.path(), config.database()));
+    }
+    Optional<Path> data = config.witness() ? Optional.empty() : Optional.of(config.database());
+    if (flags.service) {
+      service =
+          Optional.of(
+              SystemdService.plan(
+                  environment, state, Optional.ofNullable(flags.user), data, !flags.noStart));
+    }
+    if (!flags.noStart
+        && !(isRepeated() && service.filter(SystemdService::isInstalled).isPresent())) {
+      OwnAddress.checkFree("bind", config.raft().bind());
+      OwnAddress.checkFree("bind-pane", config.pane().bind());
+    }
+    return advertise;
+  }
+
+  /** Resolves the symbolic links of a path that may not exist yet. */
+  private static Path real(Path path) throws IOException {
+    Path parent = path.getParent();
+    return Files.exists(path) || parent == null
+        ? path.toRealPath()
+        : real(parent).resolve(path.getFileName());
+  }
+
+  private static Path raftPath(Map<String, String> options) {
+    return Path.of(options.getOrDefault("raft-path", options.get("db-path") + "-raft"));
+  }
+
+  /**
+   * Creates what the node's user may be unable to create. For a node that has started, a missing
+   * directory is a missing mount.
+   */
+  void createDirectories() throws IOException {
+    if (hasStarted()) {
+      return;
+    }
+    create(state.path());
+    Files.setPosixFilePermissions(state.path(), PosixFilePermissions.fromString("rwx------"));
+    if (options.containsKey("data-dir")) {
+      create(Path.of(options.get("data-dir")));
+    }
+    create(raftPath(options));
+    if (options.containsKey("db-path")) {
+      create(Path.of(options.get("db-path")).resolveSibling(""));
+    }
+  }
+
+  private void create(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      create(directory.resolveSibling(""));
+      Files.createDirectory(directory);
+      if (service.isPresent()) {
+        service.get().assign(directory);
+      }
+    }
+  }
+
+  /** Writes the configuration, which completes the set-up. */
+  void save(NodeId node) throws IOException {
+    options.put("node-id", Integer.toString(node.value()));
+    options.put(StateDirectory.OPTION, state.path().toString());
+    options.put("tls-ca", state.certificates().authority().toString());
+    options.put("tls-cert", state.certificate(node).toString());
+    options.put("tls-key", state.privateKey().toString());
+    if (!Files.exists(state.authKeyFile())) {
+      byte[] random = new byte[32];
+      new SecureRandom().nextBytes(random);
+      StateDirectory.write(
+          state.authKeyFile(),
+          (environment.authKey().isSet()
+                  ? environment.authKey().reveal()
+                  : HexFormat.of().formatHex(random))
+              + "\n");
+    }
+    if (!options.equals(stored)) {
+      StateDirectory.write(state.config(), ConfigFile.format(options));
+    }
+    environment
+        .out()
+        .printf(
+            "This is node %d at %s. Its configuration and credentials are in %s.%n",
+            node.value(), options.get("advertise"), state.path());
+    if (!new InstalledNode(environment).find().equals(Optional.of(state))) {
+      environment
+          .out()
+          .println(
+              "For other commands to find it, set MARMOT_STATE_DIR="
+                  + JoinText.quoted(state.path().toString()));
+    }
+  }
+
+  /**
+   * Runs the node in this process, or starts its service.
+   *
+   * @param next what the operator reads once it is ready
+   */
+  void start(List<String> next) throws IOException, InterruptedException {
+    if (service.isPresent()) {
+      service.get().install(options);
+    }
+    if (flags.noStart) {
+      environment
+          .out()
+          .println(
+              "Start it with: " + service.map(SystemdService::startCommand).orElse("marmot run"));
+      next.forEach(environment.out()::println);
+      return;
+    }
+    StartProgress progress = new StartProgress(environment, options, next);
+    if (service.isPresent()) {
+      service.get().start(!options.equals(stored));
+      progress.await(service.get()::checkRunning);
+      return;
+    }
+    Thread watcher = JobThread.daemon("start-progress", () -> progress.await(() -> {}));
+    Map<String, String> variables = new HashMap<>(environment.variables());
+    NodeOptions.names()
+        .forEach(
+            name ->
+                variables.remove(
+                    Settings.variable(name))); // the file has them, unless a flag overrode them
+    try {
+      RunCommand.start(
+          new Environment(
+              environment.out(),
+              environment.err(),
+              variables,
+              environment.launcher(),
+              environment.cleanup()),
+          state,
+          watcher::start);
+    } finally {
+      watcher.interrupt();
+    }
+  }
+}

@@ -1,0 +1,230 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.text.Escapes;
+import dev.marmot.node.text.TextFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.nio.file.attribute.UserPrincipalNotFoundException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Installs and starts the unit of {@code --service}. Immutable.
+ *
+ * @param owner the user of a system unit; empty for a user unit
+ */
+record SystemdService(
+    Environment environment, StateDirectory state, Optional<UserPrincipal> owner, Path launcher) {
+  private static final String UNIT = "marmot.service";
+  private static final Path SYSTEM_UNIT = Path.of("/etc/systemd/system", UNIT);
+
+  /**
+   * Checks that the service can be installed; changes nothing.
+   *
+   * @param data empty on a witness
+   */
+  static SystemdService plan(
+      Environment environment,
+      StateDirectory state,
+      Optional<String> user,
+      Optional<Path> data,
+      boolean starts)
+      throws IOException {
+    Path launcher =
+        Path.of(
+                environment
+                    .variable("MARMOT_LAUNCHER")
+                    .orElseThrow(() -> invalid("needs the launcher; run bin/marmot, not the jar")))
+            .toAbsolutePath()
+            .normalize();
+    SystemdService service =
+        new SystemdService(
+            environment,
+            state,
+            InstalledNode.isRoot() ? Optional.of(owner(state, user, data)) : Optional.empty(),
+            launcher);
+    if (service.isInstalled() && !runs(environment, state)) {
+      throw invalid(
+          service.file() + " exists, and does not run this node; disable and remove it first");
+    }
+    if (starts) {
+      var unused = service.systemctl("show", "--property=Version");
+    }
+    return service;
+  }
+
+  private static UserPrincipal owner(
+      StateDirectory state, Optional<String> user, Optional<Path> data) throws IOException {
+    if (user.isPresent()) {
+      try {
+        return state
+            .path()
+            .getFileSystem()
+            .getUserPrincipalLookupService()
+            .lookupPrincipalByName(user.get().strip());
+      } catch (UserPrincipalNotFoundException e) {
+        throw new ControlException(
+            Kind.INVALID,
+            "user: does not exist; create it with useradd (got " + user.get() + ")",
+            e);
+      }
+    }
+    for (Path path :
+        Stream.concat(
+                data.stream().map(it -> Files.exists(it) ? it : it.resolveSibling("")),
+                Stream.of(state.path()))
+            .toList()) {
+      if (Files.exists(path) && !Files.getOwner(path).getName().equals("root")) {
+        return Files.getOwner(path);
+      }
+    }
+    throw invalid(
+        "needs --user, because the data is missing or belongs to root; name the application's user, or root");
+  }
+
+  /** Whether a unit is installed for this node. */
+  static boolean runs(Environment environment, StateDirectory state) {
+    try {
+      for (Path file : List.of(SYSTEM_UNIT, userUnit(environment))) {
+        if (Files.isReadable(file) && TextFiles.read(file).contains(SystemdUnit.signature(state))) {
+          return true;
+        }
+      }
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path userUnit(Environment environment) {
+    return Path.of(
+        environment
+            .variable("XDG_CONFIG_HOME")
+            .orElse(environment.variable("HOME").orElse("") + "/.config"),
+        "systemd/user",
+        UNIT);
+  }
+
+  private Path file() {
+    return owner.isPresent() ? SYSTEM_UNIT : userUnit(environment);
+  }
+
+  boolean isInstalled() {
+    return Files.exists(file());
+  }
+
+  /**
+   * Gives a file that root has created to the service's user, who may have put a link in its place.
+   */
+  void assign(Path path) throws IOException {
+    if (owner.isPresent()) {
+      Files.getFileAttributeView(path, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+          .setOwner(owner.get());
+    }
+  }
+
+  void install(Map<String, String> options) throws IOException {
+    try (Stream<Path> files = Files.list(state.path())) {
+      for (Path file : files.toList()) {
+        assign(file);
+      }
+    }
+    assign(state.path());
+    Map<String, String> variables = new HashMap<>(environment.variables());
+    variables.keySet().retainAll(Set.of("PATH", "JAVA_HOME", "MARMOT_JAVA_OPTS"));
+    StateDirectory.write(
+        file(),
+        new SystemdUnit(
+                launcher,
+                state,
+                owner.map(UserPrincipal::getName),
+                Path.of("").toAbsolutePath(),
+                variables)
+            .text(options));
+    Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r--r--"));
+    environment
+        .out()
+        .printf(
+            "Wrote %s%s. Its log: %s%n",
+            file(), owner.map(user -> " for user " + user.getName()).orElse(""), logCommand());
+  }
+
+  String startCommand() {
+    return "systemctl %senable --now marmot".formatted(owner.isPresent() ? "" : "--user ");
+  }
+
+  private String logCommand() {
+    return "journalctl %s-u marmot".formatted(owner.isPresent() ? "" : "--user ");
+  }
+
+  /** Starts it now and at boot. A running node restarts only if its options have changed. */
+  void start(boolean changed) {
+    var unusedReload = systemctl("daemon-reload");
+    var unusedEnable = systemctl("enable", UNIT);
+    var unusedStart = systemctl(changed ? "restart" : "start", UNIT);
+    if (owner.isEmpty()) {
+      try {
+        var unused = execute(List.of("loginctl", "--no-ask-password", "enable-linger"));
+      } catch (IOException e) {
+        environment
+            .err()
+            .printf(
+                "warning: the node stops when you log out (%s); have root run: loginctl enable-linger %s%n",
+                Escapes.line(String.valueOf(e.getMessage())), System.getProperty("user.name"));
+      }
+    }
+  }
+
+  void checkRunning() {
+    if (!systemctl("show", "--property=SubState", "--value", UNIT).matches("running|start.*")) {
+      throw new ControlException(
+          Kind.FAILED,
+          "the node has exited; `%s` says why; fix that, and repeat this command"
+              .formatted(logCommand()));
+    }
+  }
+
+  private String systemctl(String... arguments) {
+    List<String> command =
+        new ArrayList<>(List.of("systemctl", owner.isPresent() ? "--system" : "--user"));
+    command.addAll(List.of(arguments));
+    try {
+      return execute(command);
+    } catch (IOException e) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot do `%s`: %s; --service needs systemd, and root or a login session"
+              .formatted(String.join(" ", command), e.getMessage()),
+          e);
+    }
+  }
+
+  private static String execute(List<String> command) throws IOException {
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output =
+        new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+    if (process.onExit().join().exitValue() != 0) {
+      throw new IOException(output.replace('\n', ' '));
+    }
+    return output;
+  }
+
+  private static ControlException invalid(String problem) {
+    return new ControlException(Kind.INVALID, "service: " + problem);
+  }
+}

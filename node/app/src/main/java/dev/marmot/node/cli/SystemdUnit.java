@@ -1,0 +1,105 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.Settings;
+import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.stream.Stream;
+
+/**
+ * The text of a node's unit, derived from that of the Debian package. Immutable.
+ *
+ * @param user empty for a user unit
+ * @param directory the working directory, against which the command of {@code --exec} was typed
+ */
+record SystemdUnit(
+    Path launcher,
+    StateDirectory state,
+    Optional<String> user,
+    Path directory,
+    Map<String, String> variables) {
+  private static final String SANDBOX = "\n# The service shares";
+  private static final int FIRST_OPEN_PORT = 1024;
+
+  /** The line by which a unit is known to run the node of this directory. */
+  static String signature(StateDirectory state) {
+    return variable(Settings.variable(StateDirectory.OPTION), state.path().toString());
+  }
+
+  String text(Map<String, String> options) throws IOException {
+    String packaged;
+    try (InputStream in =
+        Objects.requireNonNull(SystemdUnit.class.getResourceAsStream("/marmot.service"))) {
+      packaged = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
+    List<String> own = new ArrayList<>();
+    user.ifPresent(name -> own.add("User=" + escaped(name)));
+    own.add("WorkingDirectory=-" + escaped(directory.toString()));
+    own.add(signature(state));
+    new TreeMap<>(variables).forEach((name, value) -> own.add(variable(name, value)));
+    own.add("ExecStart=" + quoted(launcher.toString()) + " run");
+    if (user.isPresent()) {
+      own.add("EnvironmentFile=-/etc/marmot/environment");
+      String proxy = options.get("proxy");
+      if (proxy != null && Address.parse(proxy.strip()).port() < FIRST_OPEN_PORT) {
+        own.add("AmbientCapabilities=CAP_NET_BIND_SERVICE");
+      }
+      Stream.of("db-path", "data-dir", "raft-path", StateDirectory.OPTION)
+          .filter(options::containsKey)
+          .map(
+              name ->
+                  name.equals("db-path")
+                      ? Path.of(options.get(name)).resolveSibling("")
+                      : Path.of(options.get(name)))
+          .filter(
+              path ->
+                  path.startsWith("/usr")
+                      || path.startsWith("/etc")) // ProtectSystem makes these read-only
+          .forEach(path -> own.add("ReadWritePaths=" + quoted(path.toString())));
+    }
+    // A user's manager can set up none of the sandbox.
+    String template =
+        user.isPresent()
+            ? packaged
+            : packaged
+                    .substring(0, packaged.indexOf(SANDBOX))
+                    .replaceAll("(?m)^.*network-online.*\n", "")
+                + "\n[Install]\nWantedBy=default.target\n";
+    return "# Written by `marmot init` or `marmot join`. Make changes with `systemctl edit`.\n"
+        + template.replaceFirst(
+            "(?s)# Must be the owner.*?ExecStart=[^\n]*",
+            Matcher.quoteReplacement(String.join("\n", own)));
+  }
+
+  private static String variable(String name, String value) {
+    return "Environment=" + quoted(name + "=" + value);
+  }
+
+  /** As in systemd.syntax(7). */
+  private static String quoted(String word) {
+    return '"' + escaped(word).replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+  }
+
+  private static String escaped(String text) {
+    if (text.chars().anyMatch(Character::isISOControl) || text.endsWith("\\")) {
+      throw new ControlException(
+          Kind.INVALID,
+          "service: a unit cannot hold a control character or a final backslash (got "
+              + text
+              + ")");
+    }
+    return text.replace("%", "%%");
+  }
+}

@@ -1,0 +1,252 @@
+package dev.marmot.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.Node;
+import dev.marmot.node.RunningNode;
+import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.PaneServer;
+import dev.marmot.node.join.Restart;
+import dev.marmot.node.trust.JoinToken;
+import dev.marmot.proto.v1.StatusReply;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * {@code init}, {@code join} and {@code token} with one real node. {@code scripts/check setup} has
+ * whole clusters.
+ */
+class SetupTest {
+  private final StringWriter output = new StringWriter();
+  private final LocalPorts ports;
+
+  @TempDir Path directory;
+
+  SetupTest() throws IOException {
+    ports = LocalPorts.choose(2);
+  }
+
+  private int marmot(String server, String... words) {
+    output.getBuffer().setLength(0);
+    PrintWriter out = new PrintWriter(output, true);
+    return Main.run(
+        new Environment(
+            out,
+            out,
+            Map.of("MARMOT_STATE_DIR", state(server).path().toString()),
+            Node::start,
+            Node::cleanup),
+        words);
+  }
+
+  private StateDirectory state(String server) {
+    return new StateDirectory(directory.resolve(server));
+  }
+
+  private Path database(String schema) throws IOException {
+    Path file = Files.createFile(directory.resolve("app.db"));
+    assertThat(marmot("a", "sql", file.toString(), schema)).isZero();
+    return file;
+  }
+
+  private int init(Path data, String... more) {
+    return marmot(
+        "a",
+        Stream.concat(
+                Stream.of(
+                    "init",
+                    data.toString(),
+                    "--no-start",
+                    "--shards=1",
+                    "--advertise=" + ports.raft(1),
+                    "--bind-pane=" + ports.pane(1)),
+                Stream.of(more))
+            .toArray(String[]::new));
+  }
+
+  private int join(String server, String token, String... more) {
+    return marmot(
+        server,
+        Stream.concat(
+                Stream.of(
+                    "join",
+                    "--no-start",
+                    "--to=" + ports.raft(1),
+                    "--token=" + token,
+                    "--advertise=" + ports.raft(2)),
+                Stream.of(more))
+            .toArray(String[]::new));
+  }
+
+  private JoinToken printedToken() {
+    return JoinToken.parse(output.toString().replaceFirst("(?s).*MARMOT_TOKEN=(\\S+).*", "$1"));
+  }
+
+  @Test
+  void init_choosesTheWriters_leavesTheData_andCanBeRepeated() throws Exception {
+    Path file =
+        database("CREATE TABLE line(invoice TEXT, lineNo INT, PRIMARY KEY(invoice, lineNo))");
+    byte[] before = Files.readAllBytes(file);
+    String command = "serve \"it's\" \\ $HOME # é: [1]\n\t%";
+    StateDirectory.write(state("a").authorityKey(), "left by a kill");
+    assertThat(init(file, "--exec=" + command)).as("%s", output).isZero();
+    assertThat(output.toString())
+        .contains("table line: concurrent inserts", "Using --writers primary");
+    JoinToken token = printedToken();
+    Map<String, String> options = InstalledNode.options(state("a"));
+    assertThat(options).containsEntry("writers", "primary").containsEntry("exec", command);
+
+    Files.delete(state("a").config());
+    for (int run = 0; run < 2; run++) {
+      assertThat(init(file, "--exec=" + command)).as("%s", output).isZero();
+      assertThat(printedToken()).isEqualTo(token);
+      assertThat(InstalledNode.options(state("a"))).isEqualTo(options);
+    }
+    assertThat(marmot("a", "config", "check")).as("%s", output).isZero();
+    assertThat(file).hasBinaryContent(before);
+  }
+
+  @Test
+  void init_createsNothing_whenItRefuses() throws IOException {
+    Path file = database("CREATE TABLE hidden(rowid, _rowid_, oid); CREATE TABLE t(k TEXT PRIMARY KEY)");
+    assertThat(init(file)).isEqualTo(5);
+    assertThat(init(file, "--writers=some")).isEqualTo(2);
+    assertThat(init(directory, "--exec=true")).isEqualTo(2);
+    assertThat(output.toString()).contains("its private key would be replicated");
+    assertThat(state("a").path()).doesNotExist();
+    assertThat(init(file, "--exclude=hidden")).as("%s", output).isZero();
+  }
+
+  @Test
+  void start_renewsAnExpiredCertificate() throws Exception {
+    assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"))).isZero();
+    assertThat(state("a").certificates().renew("node-1", Duration.ofMinutes(-1)))
+        .isBefore(Instant.now());
+    NodeConfig config =
+        NodeConfigLoader.load(Restart.prepare(InstalledNode.options(state("a"))), Map.of());
+    assertThat(config.certificates().get("tls-cert"))
+        .isAfter(Instant.now().plus(Duration.ofDays(364)));
+  }
+
+  @Test
+  void runningNode_admitsOnlyItsValidTokens() throws Exception {
+    assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"), "--exclude=cache_*")).isZero();
+    JoinToken token = printedToken();
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(config, progress -> {});
+        PaneServer pane = PaneServer.open("n1", config.pane(), node.control())) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      assertAdmits(token);
+      Map<String, String> files = FileStates.of(state("a").path());
+      assertThat(marmot("a", "token", "list", "--pane=localhost:" + pane.port()))
+          .as("%s", output)
+          .isZero();
+      assertThat(output.toString()).contains(token.id()).doesNotContain(token.secret());
+      assertThat(FileStates.of(state("a").path())).isEqualTo(files);
+      assertThat(marmot("b", "token", "create", "--pane=localhost:" + pane.port())).isEqualTo(1);
+
+      assertRefuses(
+          new JoinToken(token.id(), token.expires(), token.secret(), "0".repeat(64)),
+          "the token was not sent");
+      assertRefuses(JoinToken.create(state("a").authority(), Instant.now()), "expired at");
+      assertThat(marmot("a", "token", "revoke", token.id())).isZero();
+      assertRefuses(token, "was revoked");
+      JoinToken wrong = new JoinToken(token.id(), token.expires(), "1".repeat(32), token.pin());
+      assertRefuses(wrong, "the token is wrong");
+      assertThat(
+              IntStream.range(0, 30)
+                  .anyMatch(
+                      attempt ->
+                          join("d", wrong.reveal()) == 1
+                              && output.toString().contains("too many attempts")))
+          .isTrue();
+    }
+  }
+
+  private void assertAdmits(JoinToken token) throws IOException {
+    assertThat(join("b", token.reveal())).isEqualTo(2);
+    assertThat(output.toString()).contains("without --db-path");
+    String path = "--db-path=" + directory.resolve("data/app.db");
+    assertThat(join("b", token.reveal(), path)).as("%s", output).isZero();
+    Files.delete(state("b").config());
+    assertThat(join("c", token.reveal(), path, "--witness")).as("%s", output).isZero();
+    assertThat(join("b", token.reveal(), path)).as("%s", output).isZero();
+    assertThat(InstalledNode.options(state("b")))
+        .containsEntry("node-id", "2")
+        .containsEntry("exclude", "cache_*");
+    assertThat(InstalledNode.options(state("c")))
+        .containsEntry("node-id", "3")
+        .doesNotContainKey("db-path");
+    assertThat(state("b").authorityKey()).hasSameBinaryContentAs(state("a").authorityKey());
+    assertThat(state("c").authorityKey()).doesNotExist();
+  }
+
+  private void assertRefuses(JoinToken token, String reason) {
+    assertThat(join("d", token.reveal(), "--witness")).as("%s", output).isEqualTo(1);
+    assertThat(output.toString()).contains(reason).doesNotContain(token.secret());
+    assertThat(state("d").path()).doesNotExist();
+  }
+
+  @Test
+  void unit_runsAsTheUser_withEscapedPaths() throws IOException {
+    StateDirectory state = new StateDirectory(Path.of("/srv/100% \"a\""));
+    Map<String, String> options =
+        Map.of("proxy", "0.0.0.0:80", "db-path", "/usr/local/shop/app.db");
+    assertThat(
+            new SystemdUnit(
+                    Path.of("/opt/my marmot"), state, Optional.of("shop"), directory, Map.of())
+                .text(options))
+        .contains(
+            "\nUser=shop\n",
+            "ExecStart=\"/opt/my marmot\" run\n",
+            "=/srv/100%% \\\"a\\\"\"\n",
+            "\nAmbientCapabilities=",
+            "ReadWritePaths=\"/usr/local/shop\"",
+            "KillMode=mixed")
+        .doesNotContain("Group=marmot", "MARMOT_CONFIG");
+    assertThat(
+            new SystemdUnit(Path.of("/m"), state, Optional.empty(), directory, Map.of())
+                .text(options))
+        .contains("WantedBy=default.target", "KillMode=mixed")
+        .doesNotContain("User=", "Capabilit");
+  }
+
+  @Test
+  void download_showsABar() {
+    assertThat(
+            StartProgress.line(
+                StatusReply.newBuilder()
+                    .addWarnings("this node is starting: downloading: 20 of 80 MiB")
+                    .build()))
+        .startsWith("[###### ")
+        .endsWith("25 % downloading: 20 of 80 MiB");
+  }
+
+  @Test
+  void helpOfRun_groupsEveryOption() {
+    assertThat(marmot("a", "run", "--help")).isZero();
+    String help = output.toString();
+    assertThat(help.substring(0, help.indexOf("Examples:"))).contains(OptionGroups.COMMON);
+    assertThat(
+            Pattern.compile("--[a-z-]+")
+                .matcher(help.substring(help.indexOf("Other options:")))
+                .results()
+                .map(found -> found.group()))
+        .containsExactly("--help", "--version");
+  }
+}

@@ -1,0 +1,159 @@
+package dev.marmot.node.join;
+
+import dev.marmot.node.config.Address;
+import dev.marmot.node.trust.Authorities;
+import dev.marmot.node.trust.JoinToken;
+import dev.marmot.proto.v1.EnrollReply;
+import dev.marmot.proto.v1.EnrollRequest;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.NetworkFaults;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocket;
+
+/**
+ * One request and its reply on the Raft port, from a server without a certificate. The member first
+ * sends its CA's certificate, and the applicant starts TLS only if that has the pinned hash.
+ * Stateless.
+ */
+final class JoinChannel {
+  /** As long as a node's greeting, so that a node without tokens refuses it at once. */
+  private static final byte[] GREETING = "Join v1 \r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
+  private static final int CONNECT_MILLIS = 3_000;
+  private static final int REPLY_MILLIS = 12_000;
+  private static final int MOST_UNTRUSTED_BYTES = 16 << 10;
+  private static final int MOST_REPLY_BYTES = 4 << 20;
+
+  private JoinChannel() {}
+
+  /**
+   * A member's reply.
+   *
+   * @param from the address of this machine that reaches the member
+   */
+  record Answer(EnrollReply reply, Address member, InetAddress from) {}
+
+  static Socket connect(Address member) throws IOException {
+    Socket socket = new Socket();
+    try {
+      socket.connect(new InetSocketAddress(member.host(), member.port()), CONNECT_MILLIS);
+      socket.setSoTimeout(REPLY_MILLIS);
+      return socket;
+    } catch (IOException e) {
+      socket.close();
+      throw NetworkFaults.unresolved(e)
+          ? new IOException(NetworkFaults.unknownHost(member.host()), e)
+          : e;
+    }
+  }
+
+  /**
+   * Sends a request.
+   *
+   * @throws IOException if another attempt may succeed
+   * @throws GeneralSecurityException if no member of the pinned cluster is there; nothing was sent
+   */
+  static Answer ask(Address member, String pin, EnrollRequest request)
+      throws IOException, GeneralSecurityException {
+    try (Socket socket = connect(member)) {
+      socket.getOutputStream().write(GREETING);
+      SSLContext context = Authorities.context(Optional.empty(), Optional.of(pinned(socket, pin)));
+      SSLSocket tls =
+          (SSLSocket) context.getSocketFactory().createSocket(socket, null, member.port(), false);
+      try {
+        shakeHands(tls);
+      } catch (SSLHandshakeException e) {
+        throw new IOException(
+            "TLS failed (%s); check the clocks of both servers".formatted(Failures.reason(e)), e);
+      }
+      write(tls, request.toByteArray());
+      return new Answer(
+          EnrollReply.parseFrom(read(tls, MOST_REPLY_BYTES)), member, socket.getLocalAddress());
+    }
+  }
+
+  private static Authorities pinned(Socket socket, String pin)
+      throws IOException, GeneralSecurityException {
+    byte[] authority;
+    try {
+      authority = read(socket, MOST_UNTRUSTED_BYTES);
+    } catch (EOFException | ProtocolException e) {
+      throw new CertificateException(
+          "it accepts no join tokens; give the Raft address of a server, not a witness, that was set up with `marmot init` or `marmot join`",
+          e);
+    }
+    if (!JoinToken.pinOf(authority).equals(pin)) {
+      throw new CertificateException(
+          "its CA is not the one that the token pins, so the token was not sent; the token is mistyped or of another cluster, or the address is wrong");
+    }
+    return Authorities.of(
+        List.of(
+            (X509Certificate)
+                CertificateFactory.getInstance("X.509")
+                    .generateCertificate(new ByteArrayInputStream(authority))));
+  }
+
+  /** Answers a connection whose first byte has been read. */
+  static void serve(
+      Socket socket,
+      byte[] authority,
+      SSLContext context,
+      Function<EnrollRequest, EnrollReply> handler)
+      throws IOException {
+    if (!Arrays.equals(
+        socket.getInputStream().readNBytes(GREETING.length - 1),
+        Arrays.copyOfRange(GREETING, 1, GREETING.length))) {
+      throw new ProtocolException("an unknown greeting");
+    }
+    write(socket, authority);
+    SSLSocket tls = (SSLSocket) context.getSocketFactory().createSocket(socket, null, false);
+    shakeHands(tls);
+    write(
+        tls, handler.apply(EnrollRequest.parseFrom(read(tls, MOST_UNTRUSTED_BYTES))).toByteArray());
+  }
+
+  private static void shakeHands(SSLSocket tls) throws IOException {
+    tls.setEnabledProtocols(new String[] {"TLSv1.3"});
+    tls.startHandshake();
+  }
+
+  private static void write(Socket socket, byte[] message) throws IOException {
+    socket
+        .getOutputStream()
+        .write(
+            ByteBuffer.allocate(Integer.BYTES + message.length)
+                .putInt(message.length)
+                .put(message)
+                .array());
+  }
+
+  private static byte[] read(Socket socket, int mostBytes) throws IOException {
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    int size = in.readInt();
+    if (size < 0 || size > mostBytes) {
+      throw new ProtocolException("a message of %d bytes".formatted(size));
+    }
+    byte[] message = new byte[size];
+    in.readFully(message);
+    return message;
+  }
+}

@@ -1,0 +1,169 @@
+package dev.marmot.node.join;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.CallHandlers;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.RaftOptions;
+import dev.marmot.raft.Trust;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A running node's part in joins and renewals. It does nothing on a node without a state directory.
+ * Thread-safe.
+ */
+public final class Registrar implements AutoCloseable {
+  private static final Duration ROUND = Duration.ofSeconds(1);
+  private static final Duration RENEWAL_CHECK = Duration.ofSeconds(10);
+  private static final Duration RENEWAL_RETRY = Duration.ofMinutes(1);
+
+  private final NodeConfig config;
+  private final Optional<StateDirectory> state;
+  private final ScheduledExecutorService thread;
+  private volatile @Nullable RegistryQuorum quorum;
+
+  // Confined to the thread.
+  private List<?> exchanged = List.of();
+  private List<String> servers = List.of();
+  private boolean certified;
+
+  public Registrar(NodeConfig config) {
+    this.config = config;
+    this.state =
+        StateDirectory.of(config.options()).filter(any -> config.security().tls().isPresent());
+    this.thread = JobThread.open(config.self() + "-registrar");
+  }
+
+  /** Opens the Raft node, whose port then serves applicants too. */
+  public RaftNode open(RaftOptions options, Function<RaftOptions, RaftNode> opener)
+      throws IOException {
+    if (state.isEmpty()) {
+      return opener.apply(options);
+    }
+    StateDirectory directory = state.get();
+    JoinRegistry registry = new JoinRegistry(directory.registry());
+    Trust trust = options.trust();
+    CertificateIssuer issuer =
+        new CertificateIssuer(directory, config.options(), this::quorum, trust.removed());
+    RaftNode raft =
+        opener.apply(
+            options
+                .answering(RegistryQuorum.EXCHANGE.atOnce(registry::merge))
+                .withTrust(
+                    config.witness()
+                        ? trust
+                        : trust.serving(caller -> serve(caller, directory, issuer))));
+    RegistryQuorum opened = new RegistryQuorum(registry, raft);
+    quorum = opened;
+    JobThread.repeat(
+        thread, "recording the members", ROUND, ROUND, () -> follow(directory, opened));
+    JobThread.repeat(
+        thread,
+        "renewing the certificate",
+        RENEWAL_CHECK,
+        () -> certified ? RENEWAL_CHECK : RENEWAL_RETRY,
+        () -> certified = CertificateRenewal.renewIfDue(directory, config.self()));
+    return raft;
+  }
+
+  private void serve(Socket caller, StateDirectory directory, CertificateIssuer issuer)
+      throws IOException {
+    try {
+      JoinChannel.serve(
+          caller,
+          directory.authorityCertificate(),
+          config.security().tls().orElseThrow().context(),
+          request -> issuer.answer(request, caller.getInetAddress()));
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
+      throw new IOException("the CA's certificate cannot be used: " + e.getMessage(), e);
+    }
+  }
+
+  /** Adds the calls about tokens to the control API. */
+  public void addTo(CallHandlers handlers) {
+    handlers
+        .atOnce(ControlGrpc.getCreateTokenMethod(), request -> tokens().create(request))
+        .atOnce(ControlGrpc.getTokensMethod(), request -> tokens().list())
+        .atOnce(ControlGrpc.getRevokeTokenMethod(), request -> tokens().revoke(request));
+  }
+
+  private TokenCalls tokens() {
+    return new TokenCalls(
+        state.orElseThrow(
+            () ->
+                new ControlException(
+                    Kind.INVALID,
+                    "cannot use tokens: this node was not set up by `marmot init` or `marmot join`; add a node with `marmot run --join`")),
+        quorum());
+  }
+
+  private RegistryQuorum quorum() {
+    RegistryQuorum now = quorum;
+    if (now == null || !isMember(now.raft())) {
+      throw new ControlException(
+          Kind.UNAVAILABLE, "the node is starting or has no leader; try again");
+    }
+    return now;
+  }
+
+  /** Without a leader, its list of the members may be old or only that of its options. */
+  private boolean isMember(RaftNode raft) {
+    return raft.name(config.self()).equals(Optional.of(raft.name()))
+        && raft.status().stream().limit(1).anyMatch(log -> log.leader().isPresent());
+  }
+
+  /**
+   * Repeats an exchange until every member has the registry, since majorities change with the
+   * members.
+   */
+  private void follow(StateDirectory directory, RegistryQuorum cluster) {
+    RaftNode raft = cluster.raft();
+    if (!isMember(raft)) {
+      return;
+    }
+    try {
+      Files.deleteIfExists(directory.replacing());
+      List<String> others = serversExcept(raft, config.self());
+      if (!others.isEmpty() && !others.equals(servers)) {
+        directory.saveServers(others);
+        servers = others;
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    List<Optional<String>> members =
+        raft.members().stream().map(member -> raft.name(member.id())).toList();
+    List<?> now = List.of(members, cluster.registry().records());
+    if (!now.equals(exchanged) && cluster.exchange().size() == members.size()) {
+      exchanged = now;
+    }
+  }
+
+  static List<String> serversExcept(RaftNode raft, NodeId node) {
+    return raft.servers().stream()
+        .filter(member -> !member.id().equals(node))
+        .map(Member::address)
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    thread.shutdownNow();
+  }
+}
