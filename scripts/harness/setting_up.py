@@ -186,7 +186,7 @@ def keep_working(servers: list[Server], mode: str) -> None:
         delta.kill()
     delta.begin(line)
     expect("a join that was killed twice", delta.printed(), "Node 1 is ready")
-    expect("the replaced server", alpha.do("marmot run", 1), "node 1")
+    expect("the replaced server", alpha.do("marmot run", 1), "as node 1: node 1 is a member")
     delta.await_tolerance(1)
     expect("the replacement's files", delta.read(mode), "first second")
 

@@ -17,6 +17,10 @@ final class DatabaseOption {
   @Option(names = "--db-path", paramLabel = "FILE", description = "Alternative to FILE.")
   private @Nullable String option;
 
+  boolean isGiven() {
+    return word != null || option != null;
+  }
+
   /** The file, which exists. */
   Path file() {
     return existing(

@@ -10,6 +10,7 @@ import dev.marmot.node.units.Lists;
 import dev.marmot.proto.v1.DoctorReport;
 import dev.marmot.proto.v1.DoctorVerdict;
 import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.FileVerdict;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -34,7 +36,7 @@ import picocli.CommandLine.Spec;
 /** {@code marmot doctor}. Confined to the main thread. */
 @Command(
     description =
-        "Checks whether a database can be replicated; changes nothing. Prints a"
+        "Checks whether a database can be replicated; changes nothing. Without a path, it checks the node that init or join has set up. Prints a"
             + " verdict; --verbose adds every finding. Exits with 5 if the file or a table cannot"
             + " replicate.",
     mixinStandardHelpOptions = true,
@@ -64,7 +66,7 @@ final class DoctorCommand implements Callable<Integer> {
       names = "--writers",
       paramLabel = "all|primary",
       description = "Advise for this mode of marmot run; default all.")
-  private String writers = "all";
+  private @Nullable String writers;
 
   @Option(names = "--quick", description = "Skip the integrity check, which reads every page.")
   private boolean quick;
@@ -88,21 +90,32 @@ final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!writers.strip().matches("(?i)all|primary")) {
+    Map<String, String> local =
+        directory == null && !database.isGiven()
+            ? new InstalledNode(environment).options()
+            : Map.of();
+    String mode = (writers != null ? writers : local.getOrDefault("writers", "all")).strip();
+    if (!mode.matches("(?i)all|primary")) {
       throw new ControlException(
-          Kind.INVALID, "writers: must be one of all, primary (got " + writers + ")");
+          Kind.INVALID, "writers: must be one of all, primary (got " + mode + ")");
     }
+    excluded = excluded.isEmpty() ? Lists.parse(local.getOrDefault("exclude", "")) : excluded;
+    directory = local.containsKey("data-dir") ? Path.of(local.get("data-dir")) : directory;
     if (directory != null) {
       return examine(directory.toAbsolutePath().normalize());
     }
-    Path path = database.file();
+    Path path =
+        local.containsKey("db-path")
+            ? DatabaseOption.existing(local.get("db-path"))
+            : database.file();
     extensions.load();
+    Extensions.add(
+        Lists.parse(local.getOrDefault("load-extension", "")).stream().map(Path::of).toList());
     if (script != null) {
       return plan(path, script);
     }
     Report report = new Doctor(excluded(), !quick).examine(path);
-    FileVerdict verdict =
-        FileVerdict.of(path.toString(), report, writers.strip().equalsIgnoreCase("primary"));
+    FileVerdict verdict = FileVerdict.of(path.toString(), report, mode.equalsIgnoreCase("primary"));
     environment
         .out()
         .println(json ? ProtoJson.pretty(message(path, report, verdict)) : text(report, verdict));

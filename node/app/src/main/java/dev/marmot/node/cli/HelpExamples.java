@@ -130,7 +130,7 @@ final class HelpExamples {
       marmot drain --node 2
       # Return to automatic leader placement.
       marmot rebalance
-      # Join the local node to the cluster that alpha belongs to.
+      # Tell a node that was started with --follow which cluster to join.
       marmot join --to alpha:8610
       # Remove node 4.
       marmot remove --node 4

@@ -46,11 +46,19 @@ final class OwnAddress {
             .or(() -> bind.filter(address -> !address.isWildcard()))
             .orElseGet(() -> new Address(host.get(), bound));
     options.put("advertise", advertise.toString());
-    options.put(
-        "bind",
-        bind.orElse(advertise.isLoopback() ? advertise : new Address("0.0.0.0", advertise.port()))
-            .toString());
+    options.put("bind", bind.orElse(bindFor(advertise)).toString());
     return advertise;
+  }
+
+  private static Address bindFor(Address advertise) {
+    return advertise.isLoopback() ? advertise : new Address("0.0.0.0", advertise.port());
+  }
+
+  /** Lets {@code bind} follow a corrected {@code advertise}, unless the operator has chosen it. */
+  static void forgetDerivedBind(Map<String, String> stored) {
+    Optional.ofNullable(stored.get("advertise"))
+        .map(text -> Numbers.read("advertise", text, Address::parse))
+        .ifPresent(advertise -> stored.remove("bind", bindFor(advertise).toString()));
   }
 
   /** This machine's only IPv4 address, or that of the interface with the default route. */

@@ -43,7 +43,7 @@ final class SafeWriter extends PrintWriter {
     return writer instanceof SafeWriter safe ? safe : new SafeWriter(writer, Optional.empty());
   }
 
-  /** For help, which has colours and none of a user's text. */
+  /** For colours and cursor movements, never for a user's text. */
   PrintWriter unescaped() {
     return plain;
   }

@@ -17,7 +17,6 @@ import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -53,6 +52,12 @@ final class ServerSetup {
     this.state = StateDirectory.of(given).orElseGet(new InstalledNode(environment)::preferred);
     this.stored = Files.exists(state.config()) ? InstalledNode.options(state) : Map.of();
     this.options = new TreeMap<>(stored);
+    if (isRepeated() && !stored.containsKey(StateDirectory.OPTION)) {
+      throw otherNode("a node that was configured by hand");
+    }
+    if (given.containsKey("advertise")) {
+      OwnAddress.forgetDerivedBind(options);
+    }
     options.putAll(given);
     if (isWitness()) { // so that the flag can be added to the printed command
       options.keySet().removeAll(ClusterOptions.copied(options).keySet());
@@ -151,7 +156,7 @@ final class ServerSetup {
       return;
     }
     create(state.path());
-    Files.setPosixFilePermissions(state.path(), PosixFilePermissions.fromString("rwx------"));
+
     if (options.containsKey("data-dir")) {
       create(Path.of(options.get("data-dir")));
     }

@@ -49,6 +49,10 @@ record StartProgress(Environment environment, Map<String, String> options, List<
               .append(Terminal.LINE_ANEW)
               .append(environment.terminal().get().fit(line))
               .flush();
+          SafeWriter.of(environment.err())
+              .unescaped()
+              .append('\r')
+              .flush(); // a log line then replaces the bar
         } else if (poll % POLLS_PER_LINE == 0 && !line.equals(shown)) {
           environment.out().println(line);
           shown = line;

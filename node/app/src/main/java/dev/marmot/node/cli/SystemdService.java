@@ -62,10 +62,26 @@ record SystemdService(
       throw invalid(
           service.file() + " exists, and does not run this node; disable and remove it first");
     }
+    service.checkOwner();
     if (starts) {
       var unused = service.systemctl("show", "--property=Version");
     }
     return service;
+  }
+
+  /** A directory with other files is never given away. */
+  private void checkOwner() throws IOException {
+    if (owner.isPresent()
+        && Files.exists(state.path())
+        && !Files.getOwner(state.path()).equals(owner.get())) {
+      try (Stream<Path> files = Files.list(state.path())) {
+        if (!files.allMatch(file -> StateDirectory.isOwn(file) || file.endsWith("lost+found"))) {
+          throw invalid(
+              "%s has other files, and does not belong to %s; give another --state-dir"
+                  .formatted(state.path(), owner.get().getName()));
+        }
+      }
+    }
   }
 
   private static UserPrincipal owner(
@@ -140,7 +156,7 @@ record SystemdService(
 
   void install(Map<String, String> options) throws IOException {
     try (Stream<Path> files = Files.list(state.path())) {
-      for (Path file : files.toList()) {
+      for (Path file : files.filter(StateDirectory::isOwn).toList()) {
         assign(file);
       }
     }

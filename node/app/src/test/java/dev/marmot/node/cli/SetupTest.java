@@ -117,13 +117,18 @@ class SetupTest {
       assertThat(printedToken()).isEqualTo(token);
       assertThat(InstalledNode.options(state("a"))).isEqualTo(options);
     }
+    assertThat(marmot("a", "init", "--no-start", "--advertise=alpha:9000")).isZero();
+    assertThat(InstalledNode.options(state("a"))).containsEntry("bind", "0.0.0.0:9000");
+    assertThat(marmot("a", "doctor")).isZero();
+    assertThat(output.toString()).contains(file.toString(), "Writers: one primary");
     assertThat(marmot("a", "config", "check")).as("%s", output).isZero();
     assertThat(file).hasBinaryContent(before);
   }
 
   @Test
   void init_createsNothing_whenItRefuses() throws IOException {
-    Path file = database("CREATE TABLE hidden(rowid, _rowid_, oid); CREATE TABLE t(k TEXT PRIMARY KEY)");
+    Path file =
+        database("CREATE TABLE hidden(rowid, _rowid_, oid); CREATE TABLE t(k TEXT PRIMARY KEY)");
     assertThat(init(file)).isEqualTo(5);
     assertThat(init(file, "--writers=some")).isEqualTo(2);
     assertThat(init(directory, "--exec=true")).isEqualTo(2);

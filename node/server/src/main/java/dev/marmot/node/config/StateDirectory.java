@@ -128,6 +128,13 @@ public record StateDirectory(Path path) {
     write(path.resolve("servers"), String.join("\n", addresses) + "\n");
   }
 
+  /** Whether a set-up creates an entry of this name; the directory may hold others. */
+  public static boolean isOwn(Path entry) {
+    return String.valueOf(entry.getFileName())
+        .matches(
+            "(marmot\\.yaml|auth-key|registry|replacing|servers|raft|(ca|node|node-[0-9]+)\\.(crt|key|pub))(\\.tmp)?");
+  }
+
   /** Replaces one of its files atomically. */
   public static void write(Path file, String text) throws IOException {
     DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
