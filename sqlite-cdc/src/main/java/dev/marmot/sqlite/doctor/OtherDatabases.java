@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class OtherDatabases {
   /** What to do about one. */
   public static final String ADVICE =
-      "move its tables into the database if they matter, or else name the file in --exclude";
+      "move its tables into the database or use --data-dir if they matter, or else name the file in --exclude";
 
   private static final int MOST_LOOKED_AT = 10_000;
 

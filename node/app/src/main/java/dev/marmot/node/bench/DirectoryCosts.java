@@ -103,7 +103,11 @@ final class DirectoryCosts implements AutoCloseable {
       values[turn] = value.getAsDouble();
       baselines[turn] = baseline.getAsDouble();
     }
-    return new Measurement(what, BenchReport.middle(Arrays.stream(values)).orElseThrow(), unit, BenchReport.middle(Arrays.stream(baselines)));
+    return new Measurement(
+        what,
+        BenchReport.middle(Arrays.stream(values)).orElseThrow(),
+        unit,
+        BenchReport.middle(Arrays.stream(baselines)));
   }
 
   private List<Measurement> besideRows() {

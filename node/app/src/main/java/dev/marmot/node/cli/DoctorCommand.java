@@ -66,7 +66,7 @@ final class DoctorCommand implements Callable<Integer> {
       names = "--writers",
       paramLabel = "all|primary",
       description = "Advise for this mode of marmot run; default all.")
-  private @Nullable String writers;
+  private String writers = "all";
 
   @Option(names = "--quick", description = "Skip the integrity check, which reads every page.")
   private boolean quick;
@@ -94,7 +94,8 @@ final class DoctorCommand implements Callable<Integer> {
         directory == null && !database.isGiven()
             ? new InstalledNode(environment).options()
             : Map.of();
-    String mode = (writers != null ? writers : local.getOrDefault("writers", "all")).strip();
+    String mode = writers.strip(); // not the stored one, which `marmot writers` leaves as it is
+
     if (!mode.matches("(?i)all|primary")) {
       throw new ControlException(
           Kind.INVALID, "writers: must be one of all, primary (got " + mode + ")");

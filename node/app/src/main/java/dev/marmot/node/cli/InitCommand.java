@@ -55,6 +55,9 @@ final class InitCommand implements Callable<Integer> {
       throw setup.otherNode("a node that has joined a cluster");
     }
     Address advertise = setup.check(OwnAddress::detect);
+    if (!setup.hasStarted()) {
+      setup.checkNoEarlierNode(Founder.NODE);
+    }
     if (alone && !setup.hasStarted() && !examine(setup.options) && !force) {
       new Failure(
               ExitCode.FINDINGS,

@@ -11,6 +11,8 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.join.ClusterOptions;
+import dev.marmot.node.join.Founder;
+import dev.marmot.node.join.Restart;
 import dev.marmot.node.units.Booleans;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
@@ -82,8 +84,11 @@ final class ServerSetup {
 
   /** Whether the stored node has a Raft directory. */
   boolean hasStarted() {
-    return isRepeated()
-        && NodeDirectory.hasIdentity(raftPath(stored).resolve("node-" + stored.get("node-id")));
+    return isRepeated() && NodeDirectory.hasIdentity(Restart.raftDirectory(stored, storedId()));
+  }
+
+  NodeId storedId() {
+    return new NodeId(Numbers.node("node-id", stored.getOrDefault("node-id", "")));
   }
 
   boolean isWitness() {
@@ -93,7 +98,7 @@ final class ServerSetup {
   ControlException otherNode(String which) {
     return new ControlException(
         Kind.INVALID,
-        "%s belongs to %s; start that node with `marmot run`, or give another --state-dir"
+        "%s belongs to %s; start that node with `marmot run`, or move the directory aside, or give another --state-dir"
             .formatted(state.path(), which));
   }
 
@@ -143,8 +148,15 @@ final class ServerSetup {
         : real(parent).resolve(path.getFileName());
   }
 
-  private static Path raftPath(Map<String, String> options) {
-    return Path.of(options.getOrDefault("raft-path", options.get("db-path") + "-raft"));
+  /** New credentials must not continue the Raft logs of an earlier node. */
+  void checkNoEarlierNode(NodeId node) {
+    Path directory = Restart.raftDirectory(options, node);
+    if (NodeDirectory.hasIdentity(directory)) {
+      throw new ControlException(
+          Kind.INVALID,
+          "%s belongs to an earlier node; start that one with its own options, or move the directory aside and run `marmot cleanup` on a shared database"
+              .formatted(directory));
+    }
   }
 
   /**
@@ -160,7 +172,7 @@ final class ServerSetup {
     if (options.containsKey("data-dir")) {
       create(Path.of(options.get("data-dir")));
     }
-    create(raftPath(options));
+    create(Restart.raftDirectory(options, Founder.NODE).resolveSibling(""));
     if (options.containsKey("db-path")) {
       create(Path.of(options.get("db-path")).resolveSibling(""));
     }

@@ -5,6 +5,7 @@ import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.units.Durations;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +33,7 @@ record SystemdUnit(
     Map<String, String> variables) {
   private static final String SANDBOX = "\n# The service shares";
   private static final int FIRST_OPEN_PORT = 1024;
+  private static final int HANDOVER_SECONDS = 25;
 
   /** The line by which a unit is known to run the node of this directory. */
   static String signature(StateDirectory state) {
@@ -78,9 +80,17 @@ record SystemdUnit(
                     .replaceAll("(?m)^.*network-online.*\n", "")
                 + "\n[Install]\nWantedBy=default.target\n";
     return "# Written by `marmot init` or `marmot join`. Make changes with `systemctl edit`.\n"
-        + template.replaceFirst(
-            "(?s)# Must be the owner.*?ExecStart=[^\n]*",
-            Matcher.quoteReplacement(String.join("\n", own)));
+        + template
+            .replaceFirst("TimeoutStopSec=[0-9]+", "TimeoutStopSec=" + stopSeconds(options))
+            .replaceFirst(
+                "(?s)# Must be the owner.*?ExecStart=[^\n]*",
+                Matcher.quoteReplacement(String.join("\n", own)));
+  }
+
+  /** The application's time to exit, and the node's to hand over. */
+  private static long stopSeconds(Map<String, String> options) {
+    return Durations.parse(options.getOrDefault("exec-grace", "5s").strip()).toSeconds()
+        + HANDOVER_SECONDS;
   }
 
   private static String variable(String name, String value) {

@@ -123,7 +123,7 @@ final class TokenJoin {
 
   /** It has its certificate, so the token may have expired. */
   private static NodeId resume(ServerSetup setup, Address member, int replaced) throws IOException {
-    int id = Numbers.node("node-id", setup.options.getOrDefault("node-id", ""));
+    int id = setup.storedId().value();
     if (replaced > 0 ? replaced != id : !setup.options.containsKey("join")) {
       throw setup.otherNode("node " + id);
     }
@@ -151,6 +151,8 @@ final class TokenJoin {
     options.put("join", applicant.member().toString());
     Address advertise = setup.check(() -> host);
     setup.createDirectories();
-    return applicant.enroll(setup.state, advertise, replaced);
+    NodeId node = applicant.enroll(setup.state, advertise, replaced);
+    setup.checkNoEarlierNode(node);
+    return node;
   }
 }

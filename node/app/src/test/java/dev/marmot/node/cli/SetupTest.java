@@ -9,8 +9,11 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.PaneServer;
+import dev.marmot.node.identity.Identities;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.join.Restart;
 import dev.marmot.node.trust.JoinToken;
+import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.StatusReply;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -19,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -119,7 +123,7 @@ class SetupTest {
     }
     assertThat(marmot("a", "init", "--no-start", "--advertise=alpha:9000")).isZero();
     assertThat(InstalledNode.options(state("a"))).containsEntry("bind", "0.0.0.0:9000");
-    assertThat(marmot("a", "doctor")).isZero();
+    assertThat(marmot("a", "doctor", "--writers=primary")).isZero();
     assertThat(output.toString()).contains(file.toString(), "Writers: one primary");
     assertThat(marmot("a", "config", "check")).as("%s", output).isZero();
     assertThat(file).hasBinaryContent(before);
@@ -146,6 +150,43 @@ class SetupTest {
         NodeConfigLoader.load(Restart.prepare(InstalledNode.options(state("a"))), Map.of());
     assertThat(config.certificates().get("tls-cert"))
         .isAfter(Instant.now().plus(Duration.ofDays(364)));
+  }
+
+  @Test
+  void secondInit_refusesTheOldLogs_andFoundsAnotherCluster() throws Exception {
+    Path file = database("CREATE TABLE t(k TEXT PRIMARY KEY)");
+    assertThat(init(file)).isZero();
+    NodeConfig first = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    NodeIdentity identity = Identities.of(first);
+    try (NodeDirectory logs = NodeDirectory.open(first.raft().directory())) {
+      logs.identity(identity);
+    }
+    Files.move(state("a").path(), directory.resolve("old state"));
+    assertThat(init(file)).isEqualTo(2);
+    assertThat(output.toString()).contains("belongs to an earlier node");
+
+    Files.move(first.raft().directory(), directory.resolve("old logs"));
+    assertThat(init(file)).isZero();
+    assertThat(
+            Identities.of(NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of()))
+                .getCluster())
+        .isNotEqualTo(identity.getCluster());
+  }
+
+  @Test
+  void firstServer_joinsTheOthers_unlessItWasRecoveredWithoutThem() throws Exception {
+    assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"))).isZero();
+    Map<String, String> options = InstalledNode.options(state("a"));
+    state("a").saveServers(List.of(ports.raft(2).toString()));
+    assertThat(Restart.prepare(options)).containsEntry("join", ports.raft(2).toString());
+
+    NodeConfig config = NodeConfigLoader.load(options, Map.of());
+    try (NodeDirectory logs = NodeDirectory.open(config.raft().directory())) {
+      logs.identity(
+          Identities.alone(
+              Identities.of(config), "recovered", Identities.address(config.member())));
+    }
+    assertThat(Restart.prepare(options)).doesNotContainKey("join");
   }
 
   @Test
@@ -211,7 +252,7 @@ class SetupTest {
   void unit_runsAsTheUser_withEscapedPaths() throws IOException {
     StateDirectory state = new StateDirectory(Path.of("/srv/100% \"a\""));
     Map<String, String> options =
-        Map.of("proxy", "0.0.0.0:80", "db-path", "/usr/local/shop/app.db");
+        Map.of("exec-grace", "1m", "proxy", "0.0.0.0:80", "db-path", "/usr/local/shop/app.db");
     assertThat(
             new SystemdUnit(
                     Path.of("/opt/my marmot"), state, Optional.of("shop"), directory, Map.of())
@@ -227,7 +268,7 @@ class SetupTest {
     assertThat(
             new SystemdUnit(Path.of("/m"), state, Optional.empty(), directory, Map.of())
                 .text(options))
-        .contains("WantedBy=default.target", "KillMode=mixed")
+        .contains("WantedBy=default.target", "TimeoutStopSec=85", "KillMode=mixed")
         .doesNotContain("User=", "Capabilit");
   }
 

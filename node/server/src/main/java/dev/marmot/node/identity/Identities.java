@@ -3,7 +3,9 @@ package dev.marmot.node.identity;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.trust.NodeTls;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
@@ -46,7 +48,7 @@ public final class Identities {
             .toList();
     return NodeIdentity.newBuilder()
         .setFormat(config.replicatesDirectory() ? WireFeature.DIRECTORY.format() : FORMAT)
-        .setCluster(clusterId(config.cluster(), members))
+        .setCluster(clusterId(config.cluster() + authority(config), members))
         .setClusterName(config.cluster())
         .setNodeId(config.self().value())
         .setShards(config.raft().shards())
@@ -172,6 +174,17 @@ public final class Identities {
                     + " cleanup` on its file, and start it with --join")
                 .formatted(mine.getNodeId(), theirs.getCluster()))
         : Optional.empty();
+  }
+
+  /**
+   * Each {@code marmot init} has a CA of its own, so a file from an earlier one never passes for
+   * the new cluster's.
+   */
+  private static String authority(NodeConfig config) {
+    return StateDirectory.of(config.options())
+        .flatMap(state -> config.security().tls())
+        .map(NodeTls::issuer)
+        .orElse("");
   }
 
   /** The same on every node that was given the same name and the same members. */

@@ -2,10 +2,13 @@ package dev.marmot.node.join;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.identity.Identities;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,9 +35,15 @@ public final class Restart {
       return stored;
     }
     StateDirectory state = found.get();
-    var unused = CertificateRenewal.renewIfDue(state, new NodeId(Integer.parseInt(id)));
+    NodeId self = new NodeId(Integer.parseInt(id));
+    var unused = CertificateRenewal.renewIfDue(state, self);
     Map<String, String> options = new TreeMap<>(stored);
     List<Address> servers = state.servers();
+    if (isSurvivor(
+        raftDirectory(stored, self))) { // the servers on record may be those that it has left out
+      options.keySet().removeAll(Set.of("join", "non-voting"));
+      return options;
+    }
     if (!servers.isEmpty()) {
       options.put(
           "join",
@@ -43,12 +52,29 @@ public final class Restart {
               .findFirst()
               .map(Address::toString)
               .orElse(stored.getOrDefault("join", servers.get(0).toString())));
-      options.keySet().removeAll(Set.of("restore-from", "enable-snapshot"));
     }
     if (Files.exists(state.replacing())) {
       options.put("replace", "true");
     }
     return options;
+  }
+
+  /** Returns the Raft directory of a node with the options of a set-up. */
+  public static Path raftDirectory(Map<String, String> options, NodeId node) {
+    return Path.of(
+        options.getOrDefault("raft-path", options.get("db-path") + "-raft"),
+        "node-" + node.value());
+  }
+
+  /** Whether {@code marmot recover} has founded the present cluster on this node. */
+  private static boolean isSurvivor(Path directory) throws IOException {
+    return NodeDirectory.hasIdentity(directory)
+        && NodeDirectory.readOnly(directory)
+            .identity()
+            .filter(
+                own ->
+                    Identities.recovered(own) && own.getMembers(0).getNodeId() == own.getNodeId())
+            .isPresent();
   }
 
   private static boolean listens(Address server) {

@@ -52,6 +52,11 @@ public final class NodeTls implements Trust.Tls {
     name.check(chain[0], node);
   }
 
+  /** The name of the CA that has signed this node's certificate. */
+  public String issuer() {
+    return files.get().own().certificate().getIssuerX500Principal().getName();
+  }
+
   /** When this node's certificate expires. */
   public Instant expires() {
     return files.get().own().expires();

@@ -36,7 +36,7 @@ class RegistryQuorumTest {
   private final List<NodeId> assigned = new ArrayList<>();
   private Random random = new Random(0);
   private int applicants;
-private int isolated;
+  private int isolated;
   private boolean withoutMajority;
 
   @Test
@@ -77,7 +77,7 @@ private int isolated;
         copies.add(new JoinRegistry(directory.resolve(seed + "-" + member.id())));
       }
       applicants = 5;
-isolated = seed % 4; // 0 is no member
+      isolated = seed % 4; // 0 is no member
       while (applicants > 0) {
         join();
       }
@@ -124,7 +124,7 @@ isolated = seed % 4; // 0 is no member
         join();
       }
       boolean cut = from.value() == isolated || to.value() == isolated;
-return !from.equals(to) && (cut || random.nextInt(5) == 0)
+      return !from.equals(to) && (cut || random.nextInt(5) == 0)
           ? CompletableFuture.failedFuture(new IOException("lost"))
           : RegistryQuorum.EXCHANGE
               .atOnce(copies.get(to.value() - 1)::merge)
