@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -152,7 +153,14 @@ final class UniqueRepair {
    */
   boolean lostOwn(Step step, Predicate<RowImage> waits) {
     RowImage sent = step.row().image();
-    if (unmoved.contains(sent.keyHash()) || winner(step.row(), waits).isEmpty()) {
+    Set<Long> winners =
+        unmoved.contains(sent.keyHash())
+            ? Set.of()
+            : earlierClaims(step.row())
+                .filter(waits.negate())
+                .map(RowImage::keyHash)
+                .collect(Collectors.toSet());
+    if (winners.isEmpty()) {
       return false;
     }
     // Newer writes are undone with it, if they have kept the value.
@@ -161,7 +169,9 @@ final class UniqueRepair {
         local
             .flatMap(
                 row ->
-                    winner(tx.row(row), waits)
+                    earlierClaims(tx.row(row))
+                        .filter(it -> winners.contains(it.keyHash()))
+                        .min(Comparator.comparingLong(window::positionOf))
                         .map(
                             first ->
                                 new Loss(
@@ -175,12 +185,10 @@ final class UniqueRepair {
   }
 
   /** Several claims can wait for one pending row, and all but the first are undone as well. */
-  private Optional<RowImage> winner(ReplicaRow row, Predicate<RowImage> waits) {
+  private Stream<RowImage> earlierClaims(ReplicaRow row) {
     return Stream.concat(
-            row.parkedColliders().stream().map(parked -> tx.row(parked.image()).image()),
-            row.hiddenColliders().stream().filter(it -> !target.isRepair(tx.row(it))))
-        .filter(waits.negate())
-        .min(Comparator.comparingLong(window::positionOf));
+        row.parkedColliders().stream().map(parked -> tx.row(parked.image()).image()),
+        row.hiddenColliders().stream().filter(it -> !target.isRepair(tx.row(it))));
   }
 
   private List<RowImage> restorations(RowImage row, Stream<RowImage> versions) {
