@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.Cut;
 import dev.marmot.proto.v1.CutPiece;
@@ -20,7 +21,7 @@ import java.util.Optional;
 /** Reads the pieces of cuts from this node's Raft logs. */
 final class Pieces {
   private static final int MOST_BYTES = 1 << 20;
-  private static final int CACHED = 8;
+  private static final int CACHED = 64;
 
   private final OrderedLogs logs;
   private final Map<Manifest.Source, Map<ByteString, ByteString>> cache = new LinkedHashMap<>();
@@ -39,7 +40,10 @@ final class Pieces {
     if (size < 0 || size > MOST_BYTES) {
       throw new IOException("a piece of a cut is damaged; replace this node");
     }
-    return CutPiece.parseFrom(Zstd.decompress(frame, (int) size));
+    CodedInputStream in =
+        UnsafeByteOperations.unsafeWrap(Zstd.decompress(frame, (int) size)).newCodedInput();
+    in.enableAliasing(true);
+    return CutPiece.parseFrom(in);
   }
 
   /** What a place of the order log holds; an empty item for Raft's own entries. */
@@ -97,17 +101,29 @@ final class Pieces {
       if (piece.isEmpty()) {
         return Optional.empty();
       }
+      if (cache.size() >= CACHED) {
+        cache.remove(cache.keySet().iterator().next());
+      }
+      keep(source, piece.get());
+    }
+    return Optional.ofNullable(cache.getOrDefault(source, Map.of()).get(hash));
+  }
+
+  /** Saves {@link #block} from reading a piece that was just applied again, if there is room. */
+  void keep(Manifest.Source source, CutPiece piece) {
+    if (cache.size() < CACHED) {
       Map<ByteString, ByteString> blocks = new HashMap<>();
-      for (FileChange change : piece.get().getChangesList()) {
+      for (FileChange change : piece.getChangesList()) {
         change
             .getBlocksList()
             .forEach(one -> blocks.put(FileBlocks.hash(one.getData()), one.getData()));
       }
-      if (cache.size() >= CACHED) {
-        cache.remove(cache.keySet().iterator().next());
-      }
       cache.put(source, blocks);
     }
-    return Optional.ofNullable(cache.getOrDefault(source, Map.of()).get(hash));
+  }
+
+  /** Frees the memory, once no block is missing. */
+  void forget() {
+    cache.clear();
   }
 }

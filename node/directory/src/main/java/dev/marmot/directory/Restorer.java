@@ -82,6 +82,9 @@ final class Restorer {
     renamed.clear();
     manifest.commit();
     fetcher.ask();
+    if (manifest.isRestored()) {
+      pieces.forget();
+    }
     return progress;
   }
 

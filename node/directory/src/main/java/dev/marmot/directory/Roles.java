@@ -165,6 +165,7 @@ final class Roles implements Closeable {
           pieces
               .read(source)
               .orElseThrow(() -> new IOException("a Raft log is being opened again"));
+      pieces.keep(source, piece);
       for (FileChange change : piece.getChangesList()) {
         manifest.apply(change, source);
         if (cut.getNode() == parts.options().self()) {
