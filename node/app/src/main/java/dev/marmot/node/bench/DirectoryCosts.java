@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.DoubleSupplier;
-import java.util.stream.IntStream;
 
 /**
  * What {@code --data-dir} costs, beside a plain file and beside {@code --db-path}. This process
@@ -166,24 +165,29 @@ final class DirectoryCosts implements AutoCloseable {
         Files.copy(
             files.folder().database(primary(files).id()),
             files.folder().directory().resolve("plain.db"));
-    try (LoadTable replicated = open(files, primary(files));
+    try (LoadTable replicated = files.open(primary(files).id());
         LoadTable plain = files.open(file)) {
+      Measurement synced = compareCpu("synced commit", replicated, plain, 1, 1_000);
+      replicated.stopSyncing();
       plain.stopSyncing();
-      return IntStream.of(1, Loads.USUAL)
-          .mapToObj(
-              size ->
-                  compare(
-                      "application's commit of %,d, beside a plain file".formatted(size),
-                      Unit.MICROSECONDS,
-                      () -> cpuMicros(replicated, size),
-                      () -> cpuMicros(plain, size)))
-          .toList();
+      return List.of(
+          synced,
+          compareCpu("commit", replicated, plain, 1, 10_000),
+          compareCpu("commit", replicated, plain, Loads.USUAL, 100));
     }
   }
 
+  private Measurement compareCpu(
+      String what, LoadTable replicated, LoadTable plain, int size, int commits) {
+    return compare(
+        "application's %s of %,d, beside a plain file".formatted(what, size),
+        Unit.MICROSECONDS,
+        () -> cpuMicros(replicated, size, commits),
+        () -> cpuMicros(plain, size, commits));
+  }
+
   /** Includes the time in the kernel, which queues the file events. */
-  private double cpuMicros(LoadTable table, int size) {
-    int commits = size == 1 ? 10_000 : 100;
+  private double cpuMicros(LoadTable table, int size, int commits) {
     awaitCopies(files);
     long begin = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     var unused = Loads.write(table, 1, size, size * commits);
