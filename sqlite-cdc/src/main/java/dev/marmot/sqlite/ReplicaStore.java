@@ -76,15 +76,19 @@ public interface ReplicaStore
           case WHOLE -> UPDATED_WHOLE;
           case INSERT -> INSERTED;
           case DELETE -> DELETED;
-          default -> ofPatch(row.edit().former(), row.shape().columns().size());
+          default -> ofPatch(row);
         };
       }
 
-      private static Sort ofPatch(List<Edit.Former> former, int columns) {
+      /** A repair may yield, and then leaves the earlier write in the row. */
+      private static Sort ofPatch(RowImage row) {
+        List<Edit.Former> former = row.edit().former();
         if (former.isEmpty()) {
           return UNCHANGED;
         }
-        return former.size() == columns && former.stream().noneMatch(Edit.Former::counter)
+        return former.size() == row.shape().columns().size()
+                && !row.isRepair()
+                && former.stream().noneMatch(Edit.Former::counter)
             ? PATCHED_ALL
             : PATCHED;
       }
