@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -73,7 +74,10 @@ final class InitCommand implements Callable<Integer> {
     setup.save(Founder.NODE);
     setup.start(
         token
-            .map(it -> JoinText.of(it, List.of(advertise.toString()), setup.options, flags.service))
+            .map(
+                it ->
+                    JoinText.of(
+                        it, List.of(advertise.toString()), setup.options, setup.serviceFlags()))
             .orElse(List.of("To add a server: marmot token create")));
     return ExitCode.OK.number();
   }
@@ -118,14 +122,20 @@ final class InitCommand implements Callable<Integer> {
             .map(line -> line.replaceFirst("^--verbose", "marmot doctor --verbose"))
             .toList());
     if (!options.containsKey("writers") && (report.replicates() || force)) {
-      options.put("writers", verdict.singleWriter() ? "primary" : "all");
+      Optional<String> single =
+          verdict.singleWriter()
+              ? Optional.of("of the tables above")
+              : Stream.of("exec", "proxy")
+                  .filter(options::containsKey)
+                  .findFirst()
+                  .map(name -> "an application under --" + name + " may expect to be the only one");
+      options.put("writers", single.isPresent() ? "primary" : "all");
       print(
           List.of(
-              "Using --writers %s. `marmot writers` changes that later."
+              "Using --writers %s, because %s. `marmot writers` changes that later."
                   .formatted(
-                      verdict.singleWriter()
-                          ? "primary, because of the tables above"
-                          : "all, because no table numbers its own rows or keeps counts by triggers")));
+                      options.get("writers"),
+                      single.orElse("no table numbers its own rows or keeps counts by triggers"))));
     }
     return report.replicates();
   }

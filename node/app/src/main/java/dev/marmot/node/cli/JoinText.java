@@ -11,7 +11,7 @@ final class JoinText {
 
   /** The token is in the environment, because all users see the arguments of a running node. */
   static List<String> of(
-      JoinToken token, List<String> servers, Map<String, String> options, boolean service) {
+      JoinToken token, List<String> servers, Map<String, String> options, String serviceFlags) {
     String head =
         "  MARMOT_TOKEN=%s marmot join --to %s"
             .formatted(token.reveal(), quoted(String.join(",", servers)));
@@ -23,7 +23,7 @@ final class JoinText {
         "",
         "On each new server, run:",
         "",
-        command + (service ? " --service" : ""),
+        command + serviceFlags,
         "",
         "Add --replace N to take the place of a lost node, or --witness to vote without the data.",
         "The token gives access to all data until %s. To end that sooner: marmot token revoke %s"

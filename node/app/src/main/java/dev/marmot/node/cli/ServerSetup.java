@@ -140,6 +140,10 @@ final class ServerSetup {
     return advertise;
   }
 
+  String serviceFlags() {
+    return service.map(it -> it.flags()).orElse("");
+  }
+
   /** Resolves the symbolic links of a path that may not exist yet. */
   private static Path real(Path path) throws IOException {
     Path parent = path.getParent();

@@ -80,7 +80,8 @@ final class SetupOptions {
     return switch (option.name()) {
       case "advertise" ->
           "Address at which the other servers reach this one; default: detected, with port 8610.";
-      case "writers" -> "Which nodes may write; default: what the schema suggests.";
+      case "writers" ->
+          "Which nodes may write; default: primary with --exec or --proxy, otherwise what the schema suggests.";
       case "witness" -> "Vote without the data, the application and the CA's key.";
       case "non-voting" -> "Become a read replica that does not vote.";
       case "db-path" -> "SQLite database whose rows replicate.";

@@ -58,7 +58,7 @@ record SystemdService(
             state,
             InstalledNode.isRoot() ? Optional.of(owner(state, user, data)) : Optional.empty(),
             launcher);
-    if (service.isInstalled() && !runs(environment, state)) {
+    if (service.isInstalled() && !runs(service.file(), state)) {
       throw invalid(
           service.file() + " exists, and does not run this node; disable and remove it first");
     }
@@ -113,18 +113,32 @@ record SystemdService(
         "needs --user, because the data is missing or belongs to root; name the application's user, or root");
   }
 
-  /** Whether a unit is installed for this node. */
-  static boolean runs(Environment environment, StateDirectory state) {
+  /**
+   * What a new server needs for the same service. It has no data yet whose owner could be its user.
+   */
+  String flags() {
+    return flags(owner);
+  }
+
+  private static String flags(Optional<UserPrincipal> owner) {
+    return " --service"
+        + owner.map(user -> " --user " + JoinText.quoted(user.getName())).orElse("");
+  }
+
+  /** The same for the unit that is installed for a node; empty if there is none. */
+  static String installedFlags(Environment environment, StateDirectory state) {
     try {
-      for (Path file : List.of(SYSTEM_UNIT, userUnit(environment))) {
-        if (Files.isReadable(file) && TextFiles.read(file).contains(SystemdUnit.signature(state))) {
-          return true;
-        }
+      if (runs(SYSTEM_UNIT, state)) {
+        return flags(Optional.of(Files.getOwner(state.path())));
       }
-      return false;
+      return runs(userUnit(environment), state) ? flags(Optional.empty()) : "";
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private static boolean runs(Path unit, StateDirectory state) throws IOException {
+    return Files.isReadable(unit) && TextFiles.read(unit).contains(SystemdUnit.signature(state));
   }
 
   private static Path userUnit(Environment environment) {

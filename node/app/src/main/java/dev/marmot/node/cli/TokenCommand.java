@@ -52,10 +52,10 @@ final class TokenCommand {
       Map<String, String> local = new InstalledNode(environment).options();
       Map<String, String> options =
           reply.getServersList().contains(local.getOrDefault("advertise", "")) ? local : Map.of();
-      boolean service =
+      String service =
           StateDirectory.of(options)
-              .filter(state -> SystemdService.runs(environment, state))
-              .isPresent();
+              .map(state -> SystemdService.installedFlags(environment, state))
+              .orElse("");
       tell(
           reply,
           String.join(

@@ -110,7 +110,8 @@ class SetupTest {
     StateDirectory.write(state("a").authorityKey(), "left by a kill");
     assertThat(init(file, "--exec=" + command)).as("%s", output).isZero();
     assertThat(output.toString())
-        .contains("table line: concurrent inserts", "Using --writers primary");
+        .contains(
+            "table line: concurrent inserts", "Using --writers primary, because of the tables");
     JoinToken token = printedToken();
     Map<String, String> options = InstalledNode.options(state("a"));
     assertThat(options).containsEntry("writers", "primary").containsEntry("exec", command);
@@ -138,7 +139,8 @@ class SetupTest {
     assertThat(init(directory, "--exec=true")).isEqualTo(2);
     assertThat(output.toString()).contains("its private key would be replicated");
     assertThat(state("a").path()).doesNotExist();
-    assertThat(init(file, "--exclude=hidden")).as("%s", output).isZero();
+    assertThat(init(file, "--exclude=hidden", "--exec=true")).as("%s", output).isZero();
+    assertThat(InstalledNode.options(state("a"))).containsEntry("writers", "primary");
   }
 
   @Test
