@@ -114,6 +114,12 @@ final class MergeRules {
     }
     RowImage result = one.result();
     Local local = one.key().local();
+    if (sent.isRepair()
+        && result != null
+        && !result.sameContent(sent)
+        && (before == null || before.sameContent(result))) {
+      unique.yielded(sent);
+    }
     if (result != null && !applying.own() && !target.isCopy() && unique.decides(row)) {
       unique.arrives(row, result);
     }

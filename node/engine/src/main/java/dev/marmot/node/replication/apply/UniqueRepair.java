@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.apply.RowWrites.Step;
+import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
@@ -12,6 +13,7 @@ import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayDeque;
@@ -43,6 +45,7 @@ final class UniqueRepair {
   private final ForeignKeyRepair references;
   private final Deque<Loss> undecided = new ArrayDeque<>();
   private final Set<Long> lost = new HashSet<>();
+  private final Set<Long> yielded = new HashSet<>();
 
   /** By the key hash of each copy, the position at which its row got another key first. */
   private final Map<Long, Long> doubles = new HashMap<>();
@@ -97,6 +100,11 @@ final class UniqueRepair {
         && restorations(after.image(), Stream.of(before)).isEmpty()) {
       unmoved.add(before.keyHash());
     }
+  }
+
+  /** A repair in this change set has left the ordered row as it was. */
+  void yielded(RowImage repair) {
+    yielded.add(repair.keyHash());
   }
 
   /** Call before another node's image is written. */
@@ -301,10 +309,16 @@ final class UniqueRepair {
   }
 
   private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {
-    int loser = loss.ordered() ? applying.changes().origin() : references.writer(loss.row());
+    Optional<WriterEntry> kept = loss.ordered() ? writeThatStayed(image) : Optional.empty();
+    int loser =
+        loss.ordered()
+            ? kept.map(WriterEntry::origin).orElse(applying.changes().origin())
+            : references.writer(loss.row());
     int winner = window.originOf(loss.winner());
     // A copy's origin can log it before it is ordered, so all nodes name the first change.
-    long position = doubles.getOrDefault(image.keyHash(), applying.position());
+    long position =
+        doubles.getOrDefault(
+            image.keyHash(), kept.map(WriterEntry::position).orElse(applying.position()));
     Conflict entry =
         new Conflict(image, loser, winner == loser ? 0 : winner, position, reason, survivor);
     if (loss.ordered()
@@ -314,6 +328,17 @@ final class UniqueRepair {
       target.logPending(entry);
     }
     return entry;
+  }
+
+  /**
+   * The earlier write of a row whose repair has yielded. The loss is that write's, on every node.
+   */
+  private Optional<WriterEntry> writeThatStayed(RowImage row) {
+    ChangeSet changes = applying.changes();
+    return Optional.ofNullable(
+        yielded.contains(row.keyHash())
+            ? window.lastWriter(row.keyHash(), changes.origin(), changes.file())
+            : null);
   }
 
   /** The old rows whose former values were taken, too. */
