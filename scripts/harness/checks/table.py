@@ -144,7 +144,7 @@ CHECKS = (
           [Run(EXTENDED, 90)]),
     Check("kubernetes", "lints and renders the Helm chart, and runs its pods as processes",
           harness("deploying.main"), [*CLUSTER, IP, program("dnsmasq", "dnsmasq-base"), VENV, Pip(pins.VALIDATORS)],
-          [Run(EXTENDED, 90)]),
+          [Run(EXTENDED, 160)]),
     Check("demo", "the demo, as a newcomer starts it",
           "scripts/marmot demo --once", BUILD,
           [Run(CI, 20, "--tls"), Run(CI, 30, "--failover")]),

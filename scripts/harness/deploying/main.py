@@ -100,6 +100,15 @@ def directory(pods: list[Pod]) -> None:
     other = next(pod for pod in pods if pod is not lost)
     require("another pod takes over", other.request("POST", "http", "/", 60) == 201)
     lost.start()
+
+    def has_joined() -> bool:
+        """It exits until its predecessor has been silent for a minute, and Kubernetes restarts it."""
+        if not lost.alive:
+            command.expect("it exits", lost.said().splitlines()[-1], "wait a minute")
+            lost.start()
+        return lost.request("GET", "pane", "/readyz") == 200
+
+    wait(has_joined, "the pod without a volume", 180, 10)
     until("the pod that lost its volume is ready", lambda: lost.passes("readiness"))
     until("all pods have every order", lambda: all(receipts(pod) == ["1", "2", "3", "4"] for pod in pods))
 

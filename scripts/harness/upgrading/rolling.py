@@ -90,7 +90,7 @@ def check(home: str, old: str) -> None:
         three.stop()
         three.launcher = old
         triggers = rows(three.db, "sqlite_schema WHERE type='trigger'")
-        _expect_refused(three, "the old version on node 3", "has format 4")
+        _expect_refused(three, "the old version on node 3", "epoch: it has format 3, this version reads 2")
         expect("it left the file alone", str(rows(three.db, "sqlite_schema WHERE type='trigger'") == triggers), "True")
         three.launcher = LAUNCHER
         three.start()
