@@ -36,7 +36,7 @@ record StartProgress(Environment environment, Map<String, String> options, List<
     try (PaneClient node = new InstalledNode(environment).open(options)) {
       String shown = "";
       for (int poll = 1; ; poll++) {
-        Thread.sleep(POLL_MILLIS);
+        Thread.sleep(POLL_MILLIS); // a service is another process, so its status is polled
         StatusReply status = status(node, check);
         if (isReady(status)) {
           ready(status);
