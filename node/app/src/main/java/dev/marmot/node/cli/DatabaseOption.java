@@ -4,6 +4,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -25,6 +26,11 @@ final class DatabaseOption {
   Path file() {
     return existing(
         one("db-path", Optional.ofNullable(option), Optional.ofNullable(word)).orElse(""));
+  }
+
+  /** The same, or else that of the node with these options. */
+  Path file(Map<String, String> installed) {
+    return isGiven() ? file() : existing(installed.getOrDefault("db-path", ""));
   }
 
   static Path existing(String given) {

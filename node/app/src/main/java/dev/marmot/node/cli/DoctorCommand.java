@@ -105,10 +105,7 @@ final class DoctorCommand implements Callable<Integer> {
     if (directory != null) {
       return examine(directory.toAbsolutePath().normalize());
     }
-    Path path =
-        local.containsKey("db-path")
-            ? DatabaseOption.existing(local.get("db-path"))
-            : database.file();
+    Path path = database.file(local);
     extensions.load();
     Extensions.add(
         Lists.parse(local.getOrDefault("load-extension", "")).stream().map(Path::of).toList());

@@ -11,6 +11,7 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Option;
         "Recovers from permanent loss of quorum. Turns this stopped node into a"
             + " single-node cluster that others can join. Data that only the lost nodes had is"
             + " lost. Without --yes, only reports what would be kept or may be missing, and"
-            + " exits with 0.",
+            + " exits with 0. Without a path, it takes the node that init or join has set up.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class RecoverCommand implements Callable<Integer> {
@@ -54,7 +55,15 @@ final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Path file = database.file();
+    Map<String, String> local =
+        database.isGiven() ? Map.of() : new InstalledNode(environment).options();
+    if (local.containsKey("data-dir")) {
+      throw new ControlException(
+          Kind.INVALID,
+          "cannot recover a node with --data-dir: only --db-path is supported; save a backup on this node, and restore a new cluster from it");
+    }
+    raft = raft == null ? local.get("raft-path") : raft;
+    Path file = database.file(local);
     PrintWriter out = environment.out();
     Path directory = directory(file);
     Findings findings = ForcedRecovery.preview(directory, file);

@@ -144,6 +144,22 @@ class SetupTest {
   }
 
   @Test
+  void recover_findsTheInstalledNode_andItsRaftDirectory() throws Exception {
+    assertThat(
+            init(
+                database("CREATE TABLE t(k TEXT PRIMARY KEY)"),
+                "--raft-path=" + directory.resolve("logs")))
+        .isZero();
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(config, progress -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+    }
+
+    assertThat(marmot("a", "recover", "--force-new-cluster")).as("%s", output).isZero();
+    assertThat(output.toString()).contains("n1 of cluster", "Nothing was changed");
+  }
+
+  @Test
   void start_renewsAnExpiredCertificate() throws Exception {
     assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"))).isZero();
     assertThat(state("a").certificates().renew("node-1", Duration.ofMinutes(-1)))
