@@ -115,8 +115,8 @@ final class BlockPlacement {
     try (Query log = new Query(connection, sql)) {
       log.bind(1, -table.id() - HookSql.NUMBERED)
           .bind(2, before.hasSeeds() ? Math.max(before.used(), before.last()) : before.used())
-          .bind(3, before.number())
-          .update();
+          .bind(3, before.number());
+      StandbyTrigger.bypass(connection, log::update);
     }
   }
 
