@@ -1,7 +1,9 @@
 package dev.marmot.sqlite;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -50,6 +52,9 @@ public interface ForeignKeyChecks {
 
   /** The same, and those to keys whose rows are {@code replaced}. */
   List<Orphan> missingParentsOf(RowImage child, Predicate<RowImage> replaced);
+
+  /** By key hash, tombstones of the stored rows that have one of these. Reads the whole table. */
+  Map<Long, RowImage> keysWithHashes(String table, Set<Long> hashes);
 
   /** The newest conflict log entry after a position that says that the row was displaced. */
   Optional<Conflict> displacement(RowImage parent, long after);

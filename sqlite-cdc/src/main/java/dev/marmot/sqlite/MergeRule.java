@@ -178,6 +178,12 @@ public enum MergeRule {
   OUTDATED_REPAIRS_ARE_WITHDRAWN,
   /** An update would revive a row that was deleted while its table had no triggers. */
   UNSEEN_DELETES_WIN,
+  /** A snapshot would silently replace an update that was made while its table had no triggers. */
+  INSTALL_LOGS_UNSEEN_UPDATES,
+  /** A row would stay an orphan if its parent was deleted on a node that had deferred it. */
+  DEFERRED_CHILDREN_ARE_CHECKED,
+  /** A new child would be deleted where a snapshot brings the change of its parent's key. */
+  KEY_CHANGES_ARE_STORED,
   /** Orphans would stay where a snapshot brings the concurrent write. */
   INSTALL_REPAIRS
 }

@@ -35,8 +35,8 @@ public interface MergeTarget {
   /** Empty if the row's table does not replicate here. */
   Optional<ColumnGroups> groups(ReplicaRow row);
 
-  /** Whether the row's table may have lost rows whose keys are not in the change log. */
-  boolean mayHaveUnseenDeletes(ReplicaRow row);
+  /** Whether the row's table may have had writes whose keys are not in the change log. */
+  boolean mayHaveUnseenWrites(ReplicaRow row);
 
   /** Whether the image is known to violate a CHECK of its table. */
   boolean violatesCheck(ReplicaRow row);

@@ -66,7 +66,9 @@ public interface ReplicaStore
       /** Patches that set every column, and so leave no earlier write in the row. */
       PATCHED_ALL,
       /** Patches that change nothing. */
-      UNCHANGED;
+      UNCHANGED,
+      /** No writes of their own: the former and the new key of each row whose key was changed. */
+      KEY_CHANGES;
 
       private static final List<Sort> ALL = List.of(values());
 

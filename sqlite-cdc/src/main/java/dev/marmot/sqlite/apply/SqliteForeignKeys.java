@@ -9,23 +9,27 @@ import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -235,6 +239,35 @@ record SqliteForeignKeys(
   private RowImage tombstone(TableSchema table, List<SqliteValue> key) throws SQLException {
     CanonicalKey keys = Objects.requireNonNull(in.side().tables().named(table.name())).keys();
     return new RowImage(table.shape(), key, List.of(), true, false, keys.keyHash(keys.encode(key)));
+  }
+
+  @Override
+  public Map<Long, RowImage> keysWithHashes(String table, Set<Long> hashes) {
+    TableSchema schema =
+        in.open().get(WHAT, () -> Objects.requireNonNull(in.side().tables().named(table))).schema();
+    List<String> columns = RowReader.keyNames(schema).stream().map(Sql::quote).toList();
+    String sql =
+        "SELECT %s FROM main.%s WHERE %s NOT NULL"
+            .formatted(
+                String.join(",", columns),
+                Sql.quote(schema.name()),
+                String.join(" NOT NULL AND ", columns));
+    Map<Long, RowImage> found = new HashMap<>();
+    in.open()
+        .run(
+            WHAT,
+            () -> {
+              try (Query all = new Query(in.side().connection(), sql)) {
+                all.forEach(
+                    row -> {
+                      RowImage key = tombstone(schema, row.values(0, columns.size()));
+                      if (hashes.contains(key.keyHash())) {
+                        found.put(key.keyHash(), key);
+                      }
+                    });
+              }
+            });
+    return found;
   }
 
   private Orphan orphan(DeclaredForeignKeys.Declared key, RowImage child, RowImage parent)

@@ -119,7 +119,7 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public boolean mayHaveUnseenDeletes(ReplicaRow row) {
+  public boolean mayHaveUnseenWrites(ReplicaRow row) {
     return row instanceof TableRow stored
         && state.isActive()
         && in.open()

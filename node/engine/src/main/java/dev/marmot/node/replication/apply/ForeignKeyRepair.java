@@ -38,6 +38,7 @@ final class ForeignKeyRepair {
   private final ForeignKeyChecks checks;
   private final WriterWindow window;
   private final Cause cause;
+  private final StoredKeyChanges storedKeys;
   private final boolean enabled;
   private final List<RowImage> removed = new ArrayList<>();
   private final List<RowImage> written = new ArrayList<>();
@@ -56,6 +57,9 @@ final class ForeignKeyRepair {
 
   /** By key hash, the position of the entry of each orphan that was removed. */
   private final Map<Long, Long> loggedAt = new HashMap<>();
+
+  /** Whether no other node will repair what this one leaves. */
+  private boolean alone;
 
   /**
    * The writes that may have made orphans.
@@ -86,6 +90,7 @@ final class ForeignKeyRepair {
     this.checks = target.foreignKeys();
     this.window = window;
     this.cause = cause;
+    this.storedKeys = new StoredKeyChanges(window, checks, cause.base());
     this.enabled = concurrent && target.keeps(MergeRule.REPAIR) && checks.any();
   }
 
@@ -182,6 +187,32 @@ final class ForeignKeyRepair {
       earlier.add(row.keyOnly());
       unchecked.add(row);
     }
+  }
+
+  /**
+   * Checks a row that was deferred or rejected until now. This node may have deleted its parent
+   * without meeting it, and to all other nodes that delete looks deliberate.
+   *
+   * @param since a delete that was ordered before this position has met the row
+   */
+  void storedLate(RowImage row, long since) {
+    if (!watches(row) || !target.keeps(MergeRule.DEFERRED_CHILDREN_ARE_CHECKED)) {
+      return;
+    }
+    if (row.edit().kind() == Edit.Kind.INSERT) {
+      earlier.add(row.keyOnly());
+    } else if (row.edit().hasBeforeImage()) {
+      earlier.add(row);
+    }
+    alone = true;
+    tx.row(row).stored().map(checks::missingParentsOf).orElse(List.of()).stream()
+        .filter(
+            orphan ->
+                tx.row(orphan.parent()).pending().isPresent()
+                    || (window.originOf(orphan.parent()) == cause.self()
+                        && window.positionOf(orphan.parent()) >= since))
+        .forEach(this::repair);
+    run();
   }
 
   /** Call after all rows are written. */
@@ -297,7 +328,8 @@ final class ForeignKeyRepair {
             .or(
                 () ->
                     Optional.of(child.keyOnly())
-                        .filter(it -> duplicate || isNewerThan(it, orphan.parent())));
+                        .filter(it -> duplicate || isNewerThan(it, orphan.parent())))
+            .or(() -> Optional.of(child).filter(it -> alone));
     if (before.isEmpty() && target.keeps(MergeRule.UNCHANGED_REFERENCES_STAY)) {
       // Either no write has changed the reference, or only other nodes know what it was.
       if (contested.contains(orphan.parent().keyHash()) && displaced.isPresent()) {
@@ -423,7 +455,13 @@ final class ForeignKeyRepair {
     Optional<RecentMoves.Move> move =
         window.moves().keyChange(gone).filter(it -> it.position() > cause.base());
     if (pending.isPresent() || move.isEmpty()) {
-      return pending.map(key -> tx.under(gone, key));
+      return pending
+          .map(key -> tx.under(gone, key))
+          .or(
+              () ->
+                  target.keeps(MergeRule.KEY_CHANGES_ARE_STORED)
+                      ? storedKeys.successor(gone)
+                      : Optional.empty());
     }
     RowImage now = tx.under(gone, move.get().outline().edit().newKey());
     boolean reused =

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.InstallTransaction;
@@ -33,6 +34,10 @@ final class InstallMerging {
   private final List<Kept> kept = new ArrayList<>();
   private final List<RowImage> parents = new ArrayList<>();
   private final List<PendingKey> children = new ArrayList<>();
+
+  /** Local rows whose resends were cancelled; they may hold writes that no trigger saw. */
+  private final List<RowImage> overridden = new ArrayList<>();
+
   private Set<List<Long>> formerOrphans = Set.of();
 
   private record Kept(RowImage key, RowState.Local local) {}
@@ -75,6 +80,9 @@ final class InstallMerging {
     RowState.Local local = RowState.Local.of(target, row, seen);
     boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {
+      if (target.mayHaveUnseenWrites(row) && target.keeps(MergeRule.INSTALL_LOGS_UNSEEN_UPDATES)) {
+        row.stored().ifPresent(overridden::add);
+      }
       return;
     }
     if (row.image().tombstone()) {
@@ -130,6 +138,7 @@ final class InstallMerging {
 
   /** Call after that, when the conflict log has the snapshot's entries. */
   void after() {
+    overridden.forEach(this::logIfReplaced);
     // No other node has seen the pending rows, so these repairs need not yield.
     ForeignKeyRepair repair =
         new ForeignKeyRepair(new Repairs(tx, target, false), earlier, writers, cause, true);
@@ -150,5 +159,20 @@ final class InstallMerging {
         .filter(orphan -> !formerOrphans.contains(identity(orphan)))
         .forEach(repair::repair);
     repair.run();
+  }
+
+  private void logIfReplaced(RowImage local) {
+    Optional<RowImage> now = tx.row(local).stored();
+    if (now.filter(local::sameContent).isEmpty()) {
+      Conflict.Reason reason =
+          now.isEmpty() ? Conflict.Reason.DELETED : Conflict.Reason.OVERWRITTEN;
+      target.logPending(
+          new Conflict(
+              local.plain(),
+              cause.self(),
+              writers.originOf(local),
+              writers.positionOf(local),
+              reason));
+    }
   }
 }

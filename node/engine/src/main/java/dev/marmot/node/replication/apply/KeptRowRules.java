@@ -8,7 +8,9 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -18,6 +20,7 @@ import java.util.List;
 final class KeptRowRules {
   private final ApplyTransaction tx;
   private final ProtocolRules rules;
+  private final List<RowImage> released = new ArrayList<>();
 
   KeptRowRules(ApplyTransaction tx, ProtocolRules rules) {
     this.tx = tx;
@@ -48,6 +51,7 @@ final class KeptRowRules {
       if (colliders.isEmpty()) {
         tx.unpark(parked);
         RowWrites.store(row, parked.origin());
+        released.add(row.image());
       } else if (tx.merging().isPresent()
           && colliders.stream().allMatch(other -> other.pending().isEmpty())) {
         // This node could not undo its own write. The status shows that until another node has.
@@ -97,9 +101,23 @@ final class KeptRowRules {
     } else if (row.write() instanceof WriteResult.Refused refused) {
       row.stillHeld(refused.reason());
       return false;
+    } else {
+      released.add(row.image());
     }
     row.unhold();
     return true;
+  }
+
+  /** A newer image of the key is here: the older one is not in the way, nor waited for. */
+  void supersede(ReplicaRow row) {
+    row.parked().map(Parked::image).or(() -> row.held().map(Held::image)).ifPresent(released::add);
+    row.unpark();
+    row.unhold();
+  }
+
+  /** The images that this transaction has stored or superseded, oldest first. */
+  List<RowImage> released() {
+    return released;
   }
 
   void hide(ReplicaRow row) {

@@ -117,7 +117,7 @@ final class MergeRules {
     if (sent.isRepair()
         && result != null
         && !result.sameContent(sent)
-        && (before == null || before.sameContent(result))) {
+        && (before == null || one.hasYielded())) {
       unique.yielded(sent);
     }
     if (result != null && !applying.own() && !target.isCopy() && unique.decides(row)) {

@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
@@ -55,8 +56,8 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
     if (target == null
         || applying.own()
         || !applying.changes().undoable()
-        || !target.mayHaveUnseenDeletes(row)
-        || !updatesExistingRow(sent)
+        || !target.mayHaveUnseenWrites(row)
+        || !isUpdate(sent)
         || Resolver.isDropped(sent, race)
         || row.pending().isPresent()
         || row.stored().isPresent()
@@ -64,18 +65,31 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         || !target.keeps(MergeRule.UNSEEN_DELETES_WIN)) {
       return row;
     }
+    if (sent.edit().isWhole() && !isKnownToExist(sent)) {
+      if (!sent.resent()) { // it may be a row whose key was changed, so it has to stay
+        tx.conflict(
+            new Conflict(
+                sent.keyOnly(),
+                self,
+                applying.changes().origin(),
+                applying.position(),
+                Reason.DELETED));
+      }
+      return row;
+    }
     target.send(row);
     return tx.row(sent);
   }
 
-  /** A row that is sent whole may be new, unless the window has an earlier write of it. */
-  private boolean updatesExistingRow(RowImage sent) {
+  private static boolean isUpdate(RowImage sent) {
     Edit edit = sent.edit();
-    if (sent.tombstone() || edit.kind() == Edit.Kind.UPSERT) {
-      return false;
-    } else if (!edit.isWhole()) {
-      return edit.isPatch();
-    }
+    return !sent.tombstone()
+        && edit.kind() != Edit.Kind.UPSERT
+        && (edit.isWhole() || edit.isPatch());
+  }
+
+  /** A row that is sent whole may be new, unless the window has an earlier write of it. */
+  private boolean isKnownToExist(RowImage sent) {
     WriterEntry last = window.lastWriter(sent.keyHash());
     return last != null && last.sort() != Sort.OTHER && last.sort() != Sort.DELETED;
   }

@@ -42,7 +42,17 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
       RowImage sent,
       RowState key,
       @Nullable RowImage result,
-      List<Conflict> losses) {}
+      List<Conflict> losses) {
+    /** Whether it is a repair whose patch has left the ordered row as it was. */
+    boolean hasYielded() {
+      RowImage before = key.ordered();
+      return effect == Effect.MERGED
+          && sent.isRepair()
+          && before != null
+          && result != null
+          && before.sameContent(result);
+    }
+  }
 
   /** The CHECK constraints of a table with counters; a CHECK's other columns form one group. */
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}

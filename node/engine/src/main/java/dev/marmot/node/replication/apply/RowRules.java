@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,8 @@ public final class RowRules {
 
   private List<Conflict> removed = List.of();
   private boolean remembersWriters = true;
+  private boolean undoable;
+  private long firstPosition = Long.MAX_VALUE;
 
   public RowRules(
       ApplyTransaction tx, WriterWindow window, int self, long file, ProtocolRules rules) {
@@ -108,18 +111,32 @@ public final class RowRules {
    * @param rows those that have an effect
    */
   private void addWriters(ChangeSet changes, List<RowImage> rows, long position, int slot) {
+    LongStream.Builder changed = LongStream.builder();
     for (int i = 0; i < rows.size(); i++) {
       RowImage row = rows.get(i);
       if (!row.edit().newKey().isEmpty()) {
-        window
-            .moves()
-            .add(row, tx.under(row, row.edit().newKey()).keyHash(), position, changes.file());
+        long newKeyHash = tx.under(row, row.edit().newKey()).keyHash();
+        window.moves().add(row, newKeyHash, position, changes.file());
+        changed.add(row.keyHash()).add(newKeyHash);
       }
     }
-    for (WriterEntry writer :
-        remembersWriters
-            ? WriterWindow.entries(changes, withoutRepeatedDeletes(changes, rows), position, slot)
-            : List.<WriterEntry>of()) {
+    if (!remembersWriters) {
+      return;
+    }
+    List<WriterEntry> writers =
+        new ArrayList<>(
+            WriterWindow.entries(changes, withoutRepeatedDeletes(changes, rows), position, slot));
+    long[] pairs = changed.build().toArray();
+    if (pairs.length > 0 && changes.undoable()) { // earlier releases cannot read this sort
+      writers.add(
+          new WriterEntry(
+              position,
+              WriterEntry.Sort.KEY_CHANGES.in(slot),
+              changes.origin(),
+              changes.file(),
+              pairs));
+    }
+    for (WriterEntry writer : writers) {
       window.add(writer);
       tx.addWriters(writer);
     }
@@ -155,6 +172,8 @@ public final class RowRules {
   public Placed apply(ChangeSet captured, long position, int slot) {
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
+    undoable = captured.undoable();
+    firstPosition = Math.min(firstPosition, position);
     if (own && tx.hasOneWriter() && captured.hasEdits()) {
       tx.merging().ifPresent(MergeTarget::mergeAsPrimary);
     }
@@ -252,7 +271,10 @@ public final class RowRules {
         if (own || effect != Effect.DROPPED) {
           boolean claims =
               effect == Effect.AS_SENT || (effect == Effect.MERGED && image.edit().claims());
-          if (claims && own && hasYielded(one, result)) {
+          if (claims
+              && own
+              && one.hasYielded()
+              && tx.merging().orElseThrow().keeps(MergeRule.YIELDED_REPAIRS_CLAIM_NOTHING)) {
             claims = !collisions.isClaimedByApplication(tx.row(result));
           }
           steps.add(step(effect == Effect.AS_SENT ? row : tx.row(result), claims));
@@ -261,16 +283,6 @@ public final class RowRules {
       for (int i = 0; i < one.losses().size(); i++) {
         log(one.losses().get(i), one);
       }
-    }
-
-    /** Whether it is a repair that has left the ordered row as it was. */
-    private boolean hasYielded(Resolution one, RowImage result) {
-      RowImage before = one.key().ordered();
-      return one.effect() == Effect.MERGED
-          && one.sent().isRepair()
-          && before != null
-          && before.sameContent(result)
-          && tx.merging().orElseThrow().keeps(MergeRule.YIELDED_REPAIRS_CLAIM_NOTHING);
     }
 
     private void log(Conflict entry, Resolution one) {
@@ -349,6 +361,25 @@ public final class RowRules {
   public void finish() {
     inserted.write();
     kept.rejudgeParked();
+    tx.merging().ifPresent(target -> kept.released().forEach(row -> checkParents(target, row)));
+  }
+
+  private void checkParents(MergeTarget target, RowImage row) {
+    long position =
+        Math.max(
+            0,
+            row.edit().kind() == Edit.Kind.INSERT
+                ? window.insertedAt(row.keyHash(), -1, 0, 0)
+                : window.positionOf(row));
+    ForeignKeyRepair.Cause cause =
+        new ForeignKeyRepair.Cause(self, file, position - 1, position, true, self);
+    new ForeignKeyRepair(
+            new Repairs(tx, target, undoable),
+            new EarlierVersions(tx, window, cause),
+            window,
+            cause,
+            true)
+        .storedLate(row, Math.min(firstPosition, position));
   }
 
   /** Tries a held image again; returns whether it is no longer held. */

@@ -74,9 +74,7 @@ record RowWrites(
 
   private void makeRoom(Step step) {
     ReplicaRow row = step.row();
-    // A newer image of the key is here: the older one is not in the way, nor waited for.
-    row.unpark();
-    row.unhold();
+    kept.supersede(row);
     if (step.pending()) {
       kept.hide(row);
     } else {

@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +138,7 @@ public final class WriterWindow {
       WriterEntry entry = unsorted.removeFirst();
       onRollBack(() -> unsorted.addFirst(entry));
       WriterEntry.Sort sort = entry.sort();
-      if (sort == WriterEntry.Sort.UNCHANGED) {
+      if (sort == WriterEntry.Sort.UNCHANGED || sort == WriterEntry.Sort.KEY_CHANGES) {
         continue;
       }
       for (long hash : entry.keyHashes()) {
@@ -234,9 +235,34 @@ public final class WriterWindow {
       if (entry.position() <= position) {
         break;
       }
-      behind += entry.keyHashes().length;
+      behind += size(entry);
     }
     return start <= position + 1 && behind <= capacity;
+  }
+
+  /** Each row counts once. */
+  private static int size(WriterEntry entry) {
+    return entry.sort() == WriterEntry.Sort.KEY_CHANGES ? 0 : entry.keyHashes().length;
+  }
+
+  /**
+   * By the hash of each key that was changed after a position, the hash of the new key. A change is
+   * left out if either key has got another row since.
+   */
+  Map<Long, Long> keyChangesAfter(long position) {
+    Map<Long, Long> changes = new HashMap<>();
+    for (WriterEntry entry : entries) {
+      if (entry.position() > position && entry.sort() == WriterEntry.Sort.KEY_CHANGES) {
+        long[] pairs = entry.keyHashes();
+        for (int i = 0; i < pairs.length; i += 2) {
+          if (insertedAt(pairs[i], entry.position(), 0, 0) < 0
+              && insertedAt(pairs[i + 1], entry.position(), 0, 0) < 0) {
+            changes.putIfAbsent(pairs[i], pairs[i + 1]);
+          }
+        }
+      }
+    }
+    return changes;
   }
 
   /** Positions from this one on are remembered. */
@@ -357,7 +383,7 @@ public final class WriterWindow {
       beforeLastWriter = last.position();
     }
     entries.addLast(entry);
-    keys += entry.keyHashes().length;
+    keys += size(entry);
     unsorted.addLast(entry);
     onRollBack(
         () -> {
@@ -368,7 +394,7 @@ public final class WriterWindow {
 
   /** The oldest one, which has left the entries already. */
   private void forget(WriterEntry entry) {
-    keys -= entry.keyHashes().length;
+    keys -= size(entry);
     onRollBack(() -> entries.addFirst(entry));
     if (unsorted.size() > entries.size()) {
       unsorted.removeFirst();

@@ -1,0 +1,50 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.RowImage;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a row's new key where a restart or a snapshot has kept it from {@link RecentMoves}. The
+ * writer window has only its hash, so this reads all keys of the table, once. Confined to one
+ * change set or snapshot.
+ */
+final class StoredKeyChanges {
+  private final WriterWindow window;
+  private final ForeignKeyChecks checks;
+  private final long base;
+  private final Map<String, Map<Long, RowImage>> keysByTable = new HashMap<>();
+  private @Nullable Map<Long, Long> changes;
+
+  /**
+   * @param base only changes after this position count
+   */
+  StoredKeyChanges(WriterWindow window, ForeignKeyChecks checks, long base) {
+    this.window = window;
+    this.checks = checks;
+    this.base = base;
+  }
+
+  /** A tombstone under the key that the row has in this file now. */
+  Optional<RowImage> successor(RowImage gone) {
+    if (changes == null) {
+      changes = window.keyChangesAfter(base);
+    }
+    Map<Long, Long> all = changes;
+    if (!all.containsKey(gone.keyHash())) {
+      return Optional.empty();
+    }
+    Map<Long, RowImage> keys =
+        keysByTable.computeIfAbsent(
+            gone.table(), table -> checks.keysWithHashes(table, Set.copyOf(all.values())));
+    Long hash = all.get(gone.keyHash());
+    for (int i = 0; i < all.size() && all.containsKey(hash); i++) {
+      hash = all.get(hash);
+    }
+    return Optional.ofNullable(keys.get(hash));
+  }
+}
