@@ -13,7 +13,7 @@ from .. import command, pins
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..command import expect
-from ..node import free_ports, marmot, wait
+from ..node import Node, free_ports, marmot, wait
 from ..tools import Service, installed, output
 from . import shop
 from .progress import await_sink, feed_of, position_of
@@ -72,8 +72,15 @@ def load(nodes, *migrations):
         for migration in migrations:
             nodes[0].create(migration)
             time.sleep(1)
-    await_sink(nodes[0], STORE)
+    wait(lambda: is_stored(nodes), "the nodes to stop changing their rows", 240)
     return shop.contents(nodes[0].db)
+
+
+def is_stored(nodes: list[Node]) -> bool:
+    """One barrier is not enough: the commits that it waits for can conflict, and their repairs are sent after it."""
+    before = [shop.contents(node.db) for node in nodes]
+    await_sink(nodes[0], STORE)
+    return all(rows == before[0] for rows in before + [shop.contents(node.db) for node in nodes])
 
 
 def disaster(home, url):
