@@ -184,6 +184,8 @@ public enum MergeRule {
   DEFERRED_CHILDREN_ARE_CHECKED,
   /** A new child would be deleted where a snapshot brings the change of its parent's key. */
   KEY_CHANGES_ARE_STORED,
+  /** An update would travel whole where a snapshot has renumbered its row. */
+  INSTALL_REBASES_RENUMBERED,
   /** Orphans would stay where a snapshot brings the concurrent write. */
   INSTALL_REPAIRS
 }

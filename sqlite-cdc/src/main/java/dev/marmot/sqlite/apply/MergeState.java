@@ -68,6 +68,7 @@ public final class MergeState {
   private final Set<Long> invalid = new HashSet<>();
   private final Map<String, Conflict> warnings = new HashMap<>();
   private final List<RenumberedRow> renumbered = new ArrayList<>();
+  private final Map<Long, RenumberedRow> arrived = new HashMap<>();
   private long covered;
   private boolean invalidates;
   private boolean repairsAsPrimary;
@@ -103,6 +104,7 @@ public final class MergeState {
     rebased.clear();
     invalid.clear();
     renumbered.clear();
+    arrived.clear();
     covered = memory.state().newestOwnSeq();
     warnings.clear();
     invalidates = false;
@@ -166,6 +168,13 @@ public final class MergeState {
     return !invalidates && !isRenumbered(keyHash);
   }
 
+  /**
+   * All that this transaction has done to the keys of the row that has this key now, as one step.
+   */
+  Optional<RenumberedRow> renumbering(long keyHash) {
+    return invalidates ? Optional.empty() : Optional.ofNullable(arrived.get(keyHash));
+  }
+
   boolean isRenumbered(long keyHash) {
     return invalid.contains(keyHash);
   }
@@ -226,7 +235,10 @@ public final class MergeState {
 
   /** A pending row gets another key, or keeps it and may get other references. */
   void renumber(long from, long to, UnaryOperator<RowImage> change) {
-    renumbered.add(new RenumberedRow(from, to, covered, change));
+    RenumberedRow step = new RenumberedRow(from, to, covered, change);
+    renumbered.add(step);
+    RenumberedRow earlier = arrived.remove(from);
+    arrived.put(to, earlier == null ? step : earlier.then(step));
     for (long keyHash : List.of(from, to)) {
       invalid.add(keyHash);
       rows.addUnknown(keyHash);

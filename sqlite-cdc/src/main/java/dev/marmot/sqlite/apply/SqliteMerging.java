@@ -207,7 +207,15 @@ final class SqliteMerging implements MergeTarget {
   public Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq) {
     Optional<RowImage> kept = shadowed(row).stream().skip(1).findFirst();
     if (kept.isEmpty()) {
-      return inMemory(row, Math.max(applied, maxSeq));
+      long upTo = Math.max(applied, maxSeq);
+      return inMemory(row, upTo)
+          .or(
+              () ->
+                  state
+                      .renumbering(row.image().keyHash())
+                      .filter(
+                          moved -> isUntouched(row) && keeps(MergeRule.INSTALL_REBASES_RENUMBERED))
+                      .flatMap(moved -> ask(rows -> rows.at(row.image(), upTo, moved))));
     }
     return maxSeq <= applied
         ? kept

@@ -228,17 +228,18 @@ final class KeyHistory {
    * @return false if a version that was ordered before has an old key; nothing is changed then
    */
   boolean follow(RenumberedRow row) {
-    List<Sent> sent = versions();
-    boolean ordered =
-        isChanged(unpack(before), row)
-            || sent.stream()
-                .anyMatch(it -> it.maxSeq() <= row.covered() && isChanged(unpack(it.image()), row));
-    if (ordered) {
+    if (!canFollow(row)) {
       return false;
     }
     repack(row.change());
     keyHash = row.to();
     return true;
+  }
+
+  boolean canFollow(RenumberedRow row) {
+    return !isChanged(unpack(before), row)
+        && versions().stream()
+            .noneMatch(it -> it.maxSeq() <= row.covered() && isChanged(unpack(it.image()), row));
   }
 
   private void repack(UnaryOperator<RowImage> change) {

@@ -45,6 +45,15 @@ public final class RememberedRows {
     return ask(row, history -> history.at(maxSeq)).map(RowImage::content);
   }
 
+  /** The same with the new keys, for a row that the open transaction has renumbered. */
+  public Optional<RowImage> at(RowImage row, long maxSeq, RenumberedRow moved) throws SQLException {
+    return ask(
+            row.under(row.key(), moved.from()),
+            history -> history.canFollow(moved) ? history.at(maxSeq) : null)
+        .map(moved.change())
+        .map(RowImage::content);
+  }
+
   /**
    * A row of the file without the increments that the change sets up to a change log row lack.
    *

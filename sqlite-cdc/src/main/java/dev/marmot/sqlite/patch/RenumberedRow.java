@@ -11,4 +11,10 @@ import java.util.function.UnaryOperator;
  * @param covered the change sets up to this change log row were ordered with the old keys
  * @param change gives the new keys to a version of the row
  */
-public record RenumberedRow(long from, long to, long covered, UnaryOperator<RowImage> change) {}
+public record RenumberedRow(long from, long to, long covered, UnaryOperator<RowImage> change) {
+  /** This step and the next one of the same row. */
+  public RenumberedRow then(RenumberedRow next) {
+    return new RenumberedRow(
+        from, next.to, covered, image -> next.change.apply(change.apply(image)));
+  }
+}
