@@ -89,11 +89,18 @@ record UnloggedChanges(
       }
       String formerRows = " FROM main." + Sql.quote(known().name()) + " WHERE ";
       if (former.isEmpty()
+          || hasMoved(column, place)
           || hasOther(former.get().connection(), formerRows, Sql.quote(column.name()), first, "")) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Its name is then better evidence than its place, and other nodes may be writing to it. */
+  private boolean hasMoved(MigratedColumn column, int place) {
+    return match.staying().containsValue(column)
+        && !column.equals(match.staying().get(table().columns().get(place).name()));
   }
 
   private static boolean hasOther(
