@@ -38,6 +38,9 @@ public interface MergeTarget {
   /** Whether the row's table may have had writes whose keys are not in the change log. */
   boolean mayHaveUnseenWrites(ReplicaRow row);
 
+  /** Whether all members know repairs; for those that no change set causes. */
+  boolean repairsYield();
+
   /** Whether the image is known to violate a CHECK of its table. */
   boolean violatesCheck(ReplicaRow row);
 

@@ -150,6 +150,10 @@ public final class MergeState {
     return isActive() || repairsAsPrimary;
   }
 
+  boolean repairsYield() {
+    return images != null && images.allHaveFormatFour();
+  }
+
   void repairAsPrimary() {
     repairsAsPrimary = images != null && options.keeps(MergeRule.NEW_PRIMARY_REPAIRS);
   }

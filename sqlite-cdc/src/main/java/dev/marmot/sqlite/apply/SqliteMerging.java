@@ -74,6 +74,11 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public boolean repairsYield() {
+    return state.repairsYield();
+  }
+
+  @Override
   public void mergeAsPrimary() {
     state.repairAsPrimary();
   }

@@ -104,6 +104,11 @@ public final class BeforeImages {
     return policy;
   }
 
+  /** Whether all members add logged increments and know repairs. */
+  public boolean allHaveFormatFour() {
+    return adding.getAsBoolean();
+  }
+
   StoreOptions options() {
     return options;
   }

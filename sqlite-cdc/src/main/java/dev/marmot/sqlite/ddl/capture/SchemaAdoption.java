@@ -120,9 +120,13 @@ final class SchemaAdoption {
           connection,
           HookSql.logAllKeys(table.table()) + (spared ? " WHERE " + written.without() : ""));
     }
-    if (unknown ? !spared : table.rows() != Rows.LOGGED && captured > file.formerSeq()) {
+    // Otherwise a version on its way would replace what was written while there were no triggers.
+    boolean outdated = table.rebuilt() && options.keeps(MergeRule.REBUILDS_OUTDATE_SENT_ROWS);
+    if (unknown
+        ? !spared || outdated
+        : table.rows() != Rows.LOGGED && captured > file.formerSeq()) {
       // They may be on their way with values that the former state does not show.
-      written.resend(connection, unknown ? file.newestSeq() : captured, !unknown && merging);
+      written.resend(connection, unknown ? file.newestSeq() : captured, unknown ? spared : merging);
     }
     if (unknown && options.keeps(SchemaRule.UNCERTAIN_TABLES_ARE_COMPARED)) {
       UncertainTable.note(connection, table.id(), ids.getAsLong());

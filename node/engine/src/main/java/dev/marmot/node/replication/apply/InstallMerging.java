@@ -62,6 +62,20 @@ final class InstallMerging {
   }
 
   /**
+   * Call while the keys of the own change sets in the snapshot are still pending. Their deletes may
+   * have orphaned moved rows, whose former parents only this file still has.
+   */
+  void beforeSettling() {
+    ForeignKeyChecks checks = target.foreignKeys();
+    if (checks.any() && target.keeps(MergeRule.INSTALL_CHECKS_ORDERED_DELETES)) {
+      install.pending().stream()
+          .map(install::local)
+          .filter(row -> row.tombstone() && checks.isReferenced(row))
+          .forEach(parents::add);
+    }
+  }
+
+  /**
    * Call for each pending key.
    *
    * @param shadow stores what the snapshot has under the key, if another node may have written it
@@ -120,7 +134,8 @@ final class InstallMerging {
   }
 
   /**
-   * The orphans in which a pending row takes part; the others are being repaired by other nodes.
+   * The orphans in which a write of this node takes part; the others are being repaired by other
+   * nodes.
    */
   private List<Orphan> orphans() {
     ForeignKeyChecks checks = target.foreignKeys();
@@ -139,9 +154,10 @@ final class InstallMerging {
   /** Call after that, when the conflict log has the snapshot's entries. */
   void after() {
     overridden.forEach(this::logIfReplaced);
-    // No other node has seen the pending rows, so these repairs need not yield.
+
     ForeignKeyRepair repair =
-        new ForeignKeyRepair(new Repairs(tx, target, false), earlier, writers, cause, true);
+        new ForeignKeyRepair(
+            new Repairs(tx, target, target.repairsYield()), earlier, writers, cause, true);
     PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
     for (Kept one : kept) {
       Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(it -> tx.row(it.content()));

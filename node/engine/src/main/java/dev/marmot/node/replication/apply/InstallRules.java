@@ -42,17 +42,21 @@ final class InstallRules {
       tx.replaceMoves();
     }
     LastApplied last = theirs.lastOf(self);
+    LastApplied own = last.file() == mine.file() ? last : LastApplied.NONE;
+    ForeignKeyRepair.Cause cause =
+        new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
+    Optional<InstallMerging> merging =
+        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, own));
+    if (own.maxSeq() > mine.newestOwnSeq()) {
+      merging.ifPresent(InstallMerging::beforeSettling);
+    }
     if (last.file() == mine.file() && rules.keep(Rule.INSTALL_TRIMS_CHANGE_LOG)) {
       tx.trimChangeLog(last.maxSeq());
     }
     if (rules.keep(Rule.INSTALL_MOVES)) {
       tx.follow(moves(mine), last.maxSeq());
     }
-    LastApplied own = last.file() == mine.file() ? last : LastApplied.NONE;
-    ForeignKeyRepair.Cause cause =
-        new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
-    Optional<InstallMerging> merging =
-        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, own));
+
     for (PendingKey key : tx.pending()) {
       if (merging.isPresent()) {
         merging.get().pending(key, () -> keepLocal(key, mine, theirs));

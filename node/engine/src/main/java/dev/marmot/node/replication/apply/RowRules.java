@@ -50,7 +50,7 @@ public final class RowRules {
 
   private List<Conflict> removed = List.of();
   private boolean remembersWriters = true;
-  private boolean undoable;
+
   private long firstPosition = Long.MAX_VALUE;
 
   public RowRules(
@@ -172,7 +172,7 @@ public final class RowRules {
   public Placed apply(ChangeSet captured, long position, int slot) {
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
-    undoable = captured.undoable();
+
     firstPosition = Math.min(firstPosition, position);
     if (own && tx.hasOneWriter() && captured.hasEdits()) {
       tx.merging().ifPresent(MergeTarget::mergeAsPrimary);
@@ -374,7 +374,7 @@ public final class RowRules {
     ForeignKeyRepair.Cause cause =
         new ForeignKeyRepair.Cause(self, file, position - 1, position, true, self);
     new ForeignKeyRepair(
-            new Repairs(tx, target, undoable),
+            new Repairs(tx, target, target.repairsYield()),
             new EarlierVersions(tx, window, cause),
             window,
             cause,
