@@ -186,6 +186,8 @@ public enum MergeRule {
   KEY_CHANGES_ARE_STORED,
   /** An update would travel whole where a snapshot has renumbered its row. */
   INSTALL_REBASES_RENUMBERED,
+  /** A row would be doubled where a snapshot brings another change of its key. */
+  INSTALL_DECIDES_KEY_CHANGES,
   /** A moved row would stay an orphan where a snapshot has this node's delete of its parent. */
   INSTALL_CHECKS_ORDERED_DELETES,
   /** A node's own change set would undo later writes to a table that had no triggers. */

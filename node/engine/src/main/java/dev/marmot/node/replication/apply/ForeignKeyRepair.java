@@ -94,6 +94,10 @@ final class ForeignKeyRepair {
     this.enabled = concurrent && target.keeps(MergeRule.REPAIR) && checks.any();
   }
 
+  StoredKeyChanges storedKeys() {
+    return storedKeys;
+  }
+
   /** Whether a write of the row can make it an orphan that is repaired. */
   boolean watches(RowImage row) {
     return enabled

@@ -31,6 +31,7 @@ final class InstallMerging {
   private final ForeignKeyRepair.Cause cause;
   private final LastApplied own;
   private final EarlierVersions earlier;
+  private final InstallKeyChanges keys;
   private final List<Kept> kept = new ArrayList<>();
   private final List<RowImage> parents = new ArrayList<>();
   private final List<PendingKey> children = new ArrayList<>();
@@ -59,6 +60,7 @@ final class InstallMerging {
     this.cause = cause;
     this.own = own;
     this.earlier = new EarlierVersions(tx, writers, cause);
+    this.keys = new InstallKeyChanges(tx, writers, cause);
   }
 
   /**
@@ -101,6 +103,9 @@ final class InstallMerging {
     }
     if (row.image().tombstone()) {
       parents.add(row.image());
+      if (seen.filter(RowImage::tombstone).isEmpty()) {
+        keys.note(row);
+      }
     } else if (target.foreignKeys().any()) {
       children.add(key);
     }
@@ -155,9 +160,9 @@ final class InstallMerging {
   void after() {
     overridden.forEach(this::logIfReplaced);
 
-    ForeignKeyRepair repair =
-        new ForeignKeyRepair(
-            new Repairs(tx, target, target.repairsYield()), earlier, writers, cause, true);
+    Repairs repairs = new Repairs(tx, target, target.repairsYield());
+    ForeignKeyRepair repair = new ForeignKeyRepair(repairs, earlier, writers, cause, true);
+    keys.decide(repairs, repair);
     PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
     for (Kept one : kept) {
       Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(it -> tx.row(it.content()));

@@ -125,6 +125,16 @@ final class KeyChanges {
               .keyChange(sent)
               .filter(move -> move.position() == replacer.position())
               .map(RecentMoves.Move::outline)
+              .or(
+                  () ->
+                      references
+                          .storedKeys()
+                          .successor(sent)
+                          .map(
+                              now ->
+                                  sent.keyOnly()
+                                      .edited(
+                                          new Edit(Edit.Kind.DELETE, List.of(), now.key()), false)))
               .orElse(sent.keyOnly());
       decide(
           first,

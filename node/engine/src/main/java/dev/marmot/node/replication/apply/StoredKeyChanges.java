@@ -29,12 +29,20 @@ final class StoredKeyChanges {
     this.base = base;
   }
 
-  /** A tombstone under the key that the row has in this file now. */
-  Optional<RowImage> successor(RowImage gone) {
+  private Map<Long, Long> changes() {
     if (changes == null) {
       changes = window.keyChangesAfter(base);
     }
-    Map<Long, Long> all = changes;
+    return changes;
+  }
+
+  boolean wasChanged(RowImage key) {
+    return changes().containsKey(key.keyHash());
+  }
+
+  /** A tombstone under the key that the row has in this file now. */
+  Optional<RowImage> successor(RowImage gone) {
+    Map<Long, Long> all = changes();
     if (!all.containsKey(gone.keyHash())) {
       return Optional.empty();
     }
