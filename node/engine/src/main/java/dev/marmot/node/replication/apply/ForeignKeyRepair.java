@@ -270,8 +270,8 @@ final class ForeignKeyRepair {
    * that.
    */
   private Optional<Conflict> displacement(RowImage parent) {
-    if (!tx.row(parent).hasUniqueIndexes()) {
-      return Optional.empty();
+    if (!tx.row(parent).hasUniqueIndexes() && !storedKeys.any()) {
+      return Optional.empty(); // neither a value nor a key can have been taken first
     }
     boolean local = cause.own() || cause.isSnapshot();
     return checks

@@ -20,7 +20,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -48,7 +47,7 @@ final class KeyChanges {
   /** For the later new key of a row, the one that it has got first. */
   private final Map<RowImage, FirstKey> doubled = new LinkedHashMap<>();
 
-  private record FirstKey(RowImage key, long position) {}
+  record FirstKey(RowImage key, long position) {}
 
   /** By the hash of the key that they have lost. */
   private final Map<Long, Return> returns = new LinkedHashMap<>();
@@ -232,20 +231,10 @@ final class KeyChanges {
         unique.returns(there.image());
       }
     }
-    for (RowImage key : target.isCopy() ? Set.<RowImage>of() : doubled.keySet()) {
-      boolean ordered = formerKeys.containsKey(key.keyHash());
-      FirstKey first = Objects.requireNonNull(doubled.get(key));
-      // Also one that is on its way: if that is lost, its next capture no longer names the former
-      // key.
-      tx.row(key)
-          .stored()
-          .ifPresent(
-              row ->
-                  unique.doubled(
-                      row,
-                      tx.row(first.key()).stored().orElse(first.key()),
-                      first.position(),
-                      ordered));
+    if (!target.isCopy()) {
+      // Also a copy on its way: if that is lost, its next capture no longer names the former key.
+      doubled.forEach(
+          (key, first) -> unique.doubled(key, first, formerKeys.containsKey(key.keyHash())));
     }
   }
 

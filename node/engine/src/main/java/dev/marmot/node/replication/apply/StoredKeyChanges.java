@@ -36,6 +36,10 @@ final class StoredKeyChanges {
     return changes;
   }
 
+  boolean any() {
+    return !changes().isEmpty();
+  }
+
   boolean wasChanged(RowImage key) {
     return changes().containsKey(key.keyHash());
   }

@@ -47,8 +47,8 @@ final class UniqueRepair {
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> yielded = new HashSet<>();
 
-  /** By the key hash of each copy, the position at which its row got another key first. */
-  private final Map<Long, Long> doubles = new HashMap<>();
+  /** By the key hash of each copy, the key that its row got first. */
+  private final Map<Long, KeyChanges.FirstKey> doubles = new HashMap<>();
 
   /** Key hashes of the rows that had their unique values before this change set. */
   private final Set<Long> unmoved = new HashSet<>();
@@ -142,10 +142,15 @@ final class UniqueRepair {
     add(new Loss(row, row, List.of(), true));
   }
 
-  /** The row is a copy of one that another node has given another key first. */
-  void doubled(RowImage row, RowImage first, long firstAt, boolean ordered) {
-    doubles.put(row.keyHash(), firstAt);
-    add(new Loss(row, first, List.of(row.keyOnly()), ordered));
+  /**
+   * The row under the key is a copy of one that another node has given another key first. It is not
+   * stored if it has {@link #lost} a value already.
+   */
+  void doubled(RowImage key, KeyChanges.FirstKey first, boolean ordered) {
+    doubles.put(key.keyHash(), first);
+    tx.row(key)
+        .stored()
+        .ifPresent(row -> add(new Loss(row, first.key(), List.of(row.keyOnly()), ordered)));
   }
 
   /** The row is not stored, because another one has its value. */
@@ -294,11 +299,12 @@ final class UniqueRepair {
             loss,
             isNew ? row.edited(Edit.INSERT, false) : row,
             Reason.DISPLACED,
-            Optional.of(loss.winner())
-                .filter(
-                    winner ->
-                        doubles.containsKey(row.keyHash())
-                            || target.foreignKeys().passChildren(row, winner))
+            Optional.ofNullable(doubles.get(row.keyHash()))
+                .map(KeyChanges.FirstKey::key)
+                .or(
+                    () ->
+                        Optional.of(loss.winner())
+                            .filter(winner -> target.foreignKeys().passChildren(row, winner)))
                 .map(RowImage::keyOnly));
     repairs.delete(row);
     references.displaced(row);
@@ -317,8 +323,10 @@ final class UniqueRepair {
     int winner = window.originOf(loss.winner());
     // A copy's origin can log it before it is ordered, so all nodes name the first change.
     long position =
-        doubles.getOrDefault(
-            image.keyHash(), kept.map(WriterEntry::position).orElse(applying.position()));
+        Optional.ofNullable(doubles.get(image.keyHash()))
+            .map(KeyChanges.FirstKey::position)
+            .or(() -> kept.map(WriterEntry::position))
+            .orElse(applying.position());
     Conflict entry =
         new Conflict(image, loser, winner == loser ? 0 : winner, position, reason, survivor);
     if (loss.ordered()
