@@ -260,6 +260,9 @@ final class Simulator implements AutoCloseable {
       servers.forEach(it -> it.run(process -> process.send(it.time.millis())));
       raft.settle();
       servers.forEach(it -> it.run(process -> catchUp(it, process)));
+      if (second == RECOVERY_SECONDS / 2) {
+        roles.keepUnsentIfAllWait();
+      }
       if (isIdle()) {
         servers.forEach(it -> it.process().endDonation());
         servers.forEach(SqliteServer::synced);

@@ -88,6 +88,23 @@ final class WriterRoles {
     return true;
   }
 
+  /**
+   * Runs {@code marmot primary keep-unsent} where the manual asks for it: the primary of a forced
+   * switch is behind the compacted log, and all others have commits to roll back.
+   */
+  void keepUnsentIfAllWait() {
+    List<SqliteServer> fenced =
+        servers.stream().filter(it -> it.process().applier.fencing().isDue()).toList();
+    if (wanted != null
+        && wanted.forced()
+        && fenced.size() == servers.size() - 1
+        && servers.stream().allMatch(it -> it.process().snapshotNeeded().isPresent())) {
+      SqliteProcess process = fenced.get(0).process();
+      process.applier.fencing().waive(process.store, raft.position());
+      log.count("operator: keep-unsent", 1);
+    }
+  }
+
   /** The node looks at its role. */
   void step(SqliteServer server) {
     SqliteProcess process = server.process();
