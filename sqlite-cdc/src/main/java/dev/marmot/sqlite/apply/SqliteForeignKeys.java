@@ -243,8 +243,12 @@ record SqliteForeignKeys(
 
   @Override
   public Map<Long, RowImage> keysWithHashes(String table, Set<Long> hashes) {
-    TableSchema schema =
-        in.open().get(WHAT, () -> Objects.requireNonNull(in.side().tables().named(table))).schema();
+    Optional<TableWriter> here =
+        in.open().get(WHAT, () -> Optional.ofNullable(in.side().tables().named(table)));
+    if (here.isEmpty()) {
+      return Map.of();
+    }
+    TableSchema schema = here.get().schema();
     List<String> columns = RowReader.keyNames(schema).stream().map(Sql::quote).toList();
     String sql =
         "SELECT %s FROM main.%s WHERE %s NOT NULL"

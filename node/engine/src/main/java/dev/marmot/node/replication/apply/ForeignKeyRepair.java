@@ -197,19 +197,23 @@ final class ForeignKeyRepair {
    * Checks a row that was deferred or rejected until now. This node may have deleted its parent
    * without meeting it, and to all other nodes that delete looks deliberate.
    *
+   * @param row only its key and its edit
    * @param since a delete that was ordered before this position has met the row
    */
   void storedLate(RowImage row, long since) {
     if (!watches(row) || !target.keeps(MergeRule.DEFERRED_CHILDREN_ARE_CHECKED)) {
       return;
     }
+    Optional<RowImage> stored = tx.row(row.keyOnly()).stored();
     if (row.edit().kind() == Edit.Kind.INSERT) {
       earlier.add(row.keyOnly());
     } else if (row.edit().hasBeforeImage()) {
-      earlier.add(row);
+      stored
+          .filter(it -> it.shape().equals(row.shape()) && !it.values().isEmpty())
+          .ifPresent(it -> earlier.add(it.edited(row.edit(), false)));
     }
     alone = true;
-    tx.row(row).stored().map(checks::missingParentsOf).orElse(List.of()).stream()
+    stored.map(checks::missingParentsOf).orElse(List.of()).stream()
         .filter(
             orphan ->
                 tx.row(orphan.parent()).pending().isPresent()

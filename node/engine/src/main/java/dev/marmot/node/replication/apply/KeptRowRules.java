@@ -51,7 +51,7 @@ final class KeptRowRules {
       if (colliders.isEmpty()) {
         tx.unpark(parked);
         RowWrites.store(row, parked.origin());
-        released.add(row.image());
+        release(row.image());
       } else if (tx.merging().isPresent()
           && colliders.stream().allMatch(other -> other.pending().isEmpty())) {
         // This node could not undo its own write. The status shows that until another node has.
@@ -74,7 +74,11 @@ final class KeptRowRules {
   boolean retry(Held held) {
     ReplicaRow row = tx.row(held.image());
     try {
-      return tryAgain(row, held.origin());
+      boolean settled = tryAgain(row, held.origin());
+      if (settled && isContested(held)) {
+        release(row.image());
+      }
+      return settled;
     } catch (RowRefusedException e) {
       row.stillHeld(e.reason());
       return false;
@@ -101,8 +105,6 @@ final class KeptRowRules {
     } else if (row.write() instanceof WriteResult.Refused refused) {
       row.stillHeld(refused.reason());
       return false;
-    } else {
-      released.add(row.image());
     }
     row.unhold();
     return true;
@@ -110,12 +112,26 @@ final class KeptRowRules {
 
   /** A newer image of the key is here: the older one is not in the way, nor waited for. */
   void supersede(ReplicaRow row) {
-    row.parked().map(Parked::image).or(() -> row.held().map(Held::image)).ifPresent(released::add);
+    row.parked()
+        .map(Parked::image)
+        .or(() -> row.held().filter(KeptRowRules::isContested).map(Held::image))
+        .ifPresent(this::release);
     row.unpark();
     row.unhold();
   }
 
-  /** The images that this transaction has stored or superseded, oldest first. */
+  /** The others can be all rows of a migration. */
+  private static boolean isContested(Held held) {
+    return held.reason().equals(Held.CONTESTED);
+  }
+
+  private void release(RowImage image) {
+    released.add(image.keyOnly().edited(image.edit(), false));
+  }
+
+  /**
+   * The keys and edits of the rows that a conflict kept out until this transaction, oldest first.
+   */
   List<RowImage> released() {
     return released;
   }

@@ -172,7 +172,6 @@ public final class RowRules {
   public Placed apply(ChangeSet captured, long position, int slot) {
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
-
     firstPosition = Math.min(firstPosition, position);
     if (own && tx.hasOneWriter() && captured.hasEdits()) {
       tx.merging().ifPresent(MergeTarget::mergeAsPrimary);
