@@ -2,7 +2,6 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
@@ -57,7 +56,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         || applying.own()
         || !applying.changes().undoable()
         || !target.mayHaveUnseenWrites(row)
-        || !isUpdate(sent)
+        || !updatesExistingRow(sent)
         || Resolver.isDropped(sent, race)
         || row.pending().isPresent()
         || row.stored().isPresent()
@@ -65,31 +64,18 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         || !target.keeps(MergeRule.UNSEEN_DELETES_WIN)) {
       return row;
     }
-    if (sent.edit().isWhole() && !isKnownToExist(sent)) {
-      if (!sent.resent()) { // it may be a row whose key was changed, so it has to stay
-        tx.conflict(
-            new Conflict(
-                sent.keyOnly(),
-                self,
-                applying.changes().origin(),
-                applying.position(),
-                Reason.DELETED));
-      }
-      return row;
-    }
     target.send(row);
     return tx.row(sent);
   }
 
-  private static boolean isUpdate(RowImage sent) {
-    Edit edit = sent.edit();
-    return !sent.tombstone()
-        && edit.kind() != Edit.Kind.UPSERT
-        && (edit.isWhole() || edit.isPatch());
-  }
-
   /** A row that is sent whole may be new, unless the window has an earlier write of it. */
-  private boolean isKnownToExist(RowImage sent) {
+  private boolean updatesExistingRow(RowImage sent) {
+    Edit edit = sent.edit();
+    if (sent.tombstone() || edit.kind() == Edit.Kind.UPSERT) {
+      return false;
+    } else if (!edit.isWhole()) {
+      return edit.isPatch();
+    }
     WriterEntry last = window.lastWriter(sent.keyHash());
     return last != null && last.sort() != Sort.OTHER && last.sort() != Sort.DELETED;
   }
