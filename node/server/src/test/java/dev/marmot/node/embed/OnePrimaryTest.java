@@ -94,6 +94,7 @@ class OnePrimaryTest {
       open(id);
     }
     await(() -> node(1).isPrimary() || node(2).isPrimary());
+    await(() -> node(3).status().getPrimary().getTerm() > 0); // a majority need not include it
     node(3).movePrimary(2);
     insert(2, "ann");
     assertThatThrownBy(() -> insert(1, "x"))
