@@ -1,6 +1,7 @@
 package dev.marmot.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.origin.OriginOptions;
@@ -19,6 +20,8 @@ final class ReadThenWriteTest {
       db = sqlite3.connect(sys.argv[1], timeout=5, isolation_level=None)
       failed = 0
       for i in range(200):
+          # Any reader that meets a commit may hold the write lock briefly (walIndexReadHdr).
+          db.executescript("BEGIN IMMEDIATE; ROLLBACK")
           db.execute("BEGIN")
           try:
               n = db.execute("SELECT n FROM t").fetchone()[0]
@@ -45,6 +48,8 @@ final class ReadThenWriteTest {
         new Replicator(1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT);
     replicator.start(new LocalLogs(replicator), () -> true);
     replicator.flush().toCompletableFuture().join();
+    // A start writes its epoch to the file, and a flush does not wait for that.
+    await().until(() -> side.store.state().minEpoch().containsKey(1));
     return replicator;
   }
 
