@@ -112,7 +112,8 @@ class MixedRun:
         faults = self.faults = Faults(self.cluster, random.Random(chosen.seed), chosen.short)
         processes = {"kill": faults.kill, "pause": faults.pause, "stop and start": faults.stop}
         if not chosen.short:
-            processes |= {"kill two at once": faults.kill_two, "kill all at once": faults.kill_all}
+            processes |= {"kill two at once": faults.kill_two, "kill all at once": faults.kill_all,
+                          "rolling restart": self.restart_in_turn}
         groups = {"processes": processes, "network": surroundings.of_network(faults, site.switch),
                   "clocks": surroundings.of_clocks(faults)}
         self.kinds = {kind: act for group in chosen.faults for kind, act in groups[group].items()}
@@ -171,6 +172,14 @@ class MixedRun:
                 self.tell("whole", node.number)
         self.anomalies += [Anomaly("oracle", line) for line in self.tell("judge")]
         return happened
+
+    def restart_in_turn(self) -> bool:
+        """Restarts each node once the one before it is ready again."""
+        for node in self.cluster.nodes:
+            node.stop()
+            node.start()
+            self.cluster.await_replicating()
+        return True
 
     def switch(self, primary: int) -> None:
         """Changes the mode under load."""

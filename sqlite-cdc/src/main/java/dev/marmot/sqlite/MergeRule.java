@@ -78,12 +78,19 @@ public enum MergeRule {
   WRITTEN_ROWS_ARE_NOT_RESENT,
   /** It would then resend all small tables, and the next updates would travel whole. */
   UNALTERED_ROWS_ARE_NOT_RESENT,
+  /** The same for the rows that have nothing but the fill in the table's new columns. */
+  FILLED_ROWS_ARE_NOT_RESENT,
+  /** The next update of the row would travel whole, or repeat the write that has cancelled it. */
+  CANCELLED_RESENDS_ARE_FORGOTTEN,
+
   /** So would the updates between the start and the capture of that statement. */
   PIN_AT_START,
   /** One renumbered row would make all pending updates of its node travel whole. */
   RENUMBERING_SPARES_OTHERS,
   /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */
   VERSIONS_FOLLOW_MOVES,
+  /** The same for a row that was ordered with its old key. */
+  VERSIONS_FOLLOW_EVICTIONS,
   /** Of two new rows that get the rowid of a deleted one, one would be lost. */
   REUSED_ROWIDS_MOVE,
   /** Pending rows would overwrite what a snapshot brings. */

@@ -44,9 +44,10 @@ public interface MergeTarget {
   /** Whether the image is known to violate a CHECK of its table. */
   boolean violatesCheck(ReplicaRow row);
 
-  /**
-   * Whether a schema change that is not ordered yet has changed a table that has or had a CHECK.
-   */
+  /** Runs renumberings that every node also makes in the ordered rows. */
+  void evict(Runnable moves);
+
+  /** Whether a schema change that is not ordered yet may have changed the table's CHECKs. */
   boolean mayCheckDifferently(ReplicaRow row);
 
   /**

@@ -65,6 +65,7 @@ public final class MergeState {
   private AppliedRows rows = new AppliedRows();
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
+  private final Map<Long, Long> cancelled = new HashMap<>();
   private final Set<Long> invalid = new HashSet<>();
   private final Map<String, Conflict> warnings = new HashMap<>();
   private final List<RenumberedRow> renumbered = new ArrayList<>();
@@ -102,6 +103,7 @@ public final class MergeState {
     rows = new AppliedRows();
     lost.clear();
     rebased.clear();
+    cancelled.clear();
     invalid.clear();
     renumbered.clear();
     arrived.clear();
@@ -237,6 +239,14 @@ public final class MergeState {
     covered = maxSeq;
   }
 
+  /** Runs the renumberings of an eviction. */
+  void evict(Runnable moves) {
+    long applied = covered;
+    covered = options.keeps(MergeRule.VERSIONS_FOLLOW_EVICTIONS) ? RenumberedRow.EVICTED : applied;
+    moves.run();
+    covered = applied;
+  }
+
   /** A pending row gets another key, or keeps it and may get other references. */
   void renumber(long from, long to, UnaryOperator<RowImage> change) {
     RenumberedRow step = new RenumberedRow(from, to, covered, change);
@@ -253,6 +263,13 @@ public final class MergeState {
   void foreignWrite() {
     if (images != null) {
       images.foreignWrite();
+    }
+  }
+
+  /** The resend in this change log row is cancelled, so its key is no longer pending. */
+  void cancelled(long keyHash, long seq) {
+    if (options.keeps(MergeRule.CANCELLED_RESENDS_ARE_FORGOTTEN)) {
+      cancelled.put(keyHash, seq);
     }
   }
 
@@ -297,7 +314,7 @@ public final class MergeState {
           if (images != null) {
             images.committed(
                 new BeforeImages.Commit(
-                    state, policy, rows, lost, rebased, renumbered, invalidates));
+                    state, policy, rows, lost, rebased, cancelled, renumbered, invalidates));
           }
           return true;
         };

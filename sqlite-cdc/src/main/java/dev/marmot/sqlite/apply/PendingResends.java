@@ -28,11 +28,14 @@ public record PendingResends(WriteSide side, long applied) {
   }
 
   /** Takes the key out of the change log if it {@link #isOnlyResent}; returns whether it did. */
-  public boolean cancel(TableSchema table, RowKey key, long covered) throws SQLException {
+  public boolean cancel(TableSchema table, RowKey key, long keyHash, long covered)
+      throws SQLException {
     if (!isOnlyResent(table, key, covered)) {
       return false;
     }
-    side.changeLog().cancel(side.pending().newestSeq(table.id(), key.canonical()).orElseThrow());
+    long seq = side.pending().newestSeq(table.id(), key.canonical()).orElseThrow();
+    side.changeLog().cancel(seq);
+    side.merging().cancelled(keyHash, seq);
     side.pending().settle(table.id(), key.canonical());
     return true;
   }

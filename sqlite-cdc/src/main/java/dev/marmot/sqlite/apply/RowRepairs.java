@@ -118,7 +118,10 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
         || !in.open()
             .get(
                 "read the change log",
-                () -> in.side().resends().cancel(table(), row.key(), covered))) {
+                () ->
+                    in.side()
+                        .resends()
+                        .cancel(table(), row.key(), row.image().keyHash(), covered))) {
       return Optional.empty();
     }
     RowImage image = row.image();

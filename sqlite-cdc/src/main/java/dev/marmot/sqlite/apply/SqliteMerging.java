@@ -17,7 +17,6 @@ import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.RememberedRows;
 import dev.marmot.sqlite.patch.TableRules;
-import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -148,10 +147,12 @@ final class SqliteMerging implements MergeTarget {
     long id = stored.table().schema().identity();
     MigratedTable here = tracker.known().get().tables().get(id);
     MigratedTable there = tracker.ordered().tables().get(id);
-    return here != null
-        && there != null
-        && !here.sql().equals(there.sql())
-        && SqlTokens.of(here.sql() + " " + there.sql()).stream().anyMatch(it -> it.is("CHECK"));
+    return here != null && there != null && !here.hasChecksOf(there);
+  }
+
+  @Override
+  public void evict(Runnable moves) {
+    state.evict(moves);
   }
 
   private interface Question<T> {

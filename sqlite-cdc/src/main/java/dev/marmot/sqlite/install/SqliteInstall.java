@@ -166,7 +166,9 @@ public final class SqliteInstall implements InstallTransaction {
         "read the change log",
         () -> {
           TableWriter table = side.tables().named(key.key().table());
-          cancelled[0] = table != null && side.resends().cancel(table.schema(), key.key(), covered);
+          cancelled[0] =
+              table != null
+                  && side.resends().cancel(table.schema(), key.key(), key.keyHash(), covered);
         });
     return cancelled[0];
   }

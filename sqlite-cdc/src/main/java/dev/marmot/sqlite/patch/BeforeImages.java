@@ -240,6 +240,7 @@ public final class BeforeImages {
    *
    * @param lost keys whose pending writes it has discarded
    * @param rebased pending keys into whose rows it has merged; a capture may have run meanwhile
+   * @param cancelled keys whose resends it has cancelled, with their change log rows
    * @param renumbered in the order in which it has done so
    * @param invalidates whether it has changed any pending rows or their keys in other ways
    */
@@ -249,6 +250,7 @@ public final class BeforeImages {
       AppliedRows rows,
       Set<Long> lost,
       Set<Long> rebased,
+      Map<Long, Long> cancelled,
       List<RenumberedRow> renumbered,
       boolean invalidates) {}
 
@@ -275,6 +277,7 @@ public final class BeforeImages {
   private void noteChanges(Commit commit) {
     commit.lost().forEach(versions::forget);
     commit.rebased().forEach(versions::rebased);
+    commit.cancelled().forEach(versions::cancelled);
   }
 
   @SuppressWarnings("ReferenceEquality") // each change makes another object

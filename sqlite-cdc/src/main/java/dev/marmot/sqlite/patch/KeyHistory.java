@@ -237,7 +237,7 @@ final class KeyHistory {
   }
 
   boolean canFollow(RenumberedRow row) {
-    return !isChanged(unpack(before), row)
+    return (row.covered() == RenumberedRow.EVICTED || !isChanged(unpack(before), row))
         && versions().stream()
             .noneMatch(it -> it.maxSeq() <= row.covered() && isChanged(unpack(it.image()), row));
   }

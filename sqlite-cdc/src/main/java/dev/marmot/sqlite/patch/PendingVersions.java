@@ -297,6 +297,14 @@ final class PendingVersions {
     }
   }
 
+  /** The key's next write begins a new history, unless it was logged again after this row. */
+  void cancelled(long keyHash, long seq) {
+    KeyHistory history = keys.get(keyHash);
+    if (history != null && history.newest() == seq) {
+      bytes -= keys.remove(keyHash);
+    }
+  }
+
   void rebased(long keyHash) {
     KeyHistory history = keys.get(keyHash);
     if (history != null) {

@@ -8,13 +8,20 @@ import java.util.function.UnaryOperator;
  *
  * @param from hash of its key before
  * @param to and afterwards
- * @param covered the change sets up to this change log row were ordered with the old keys
+ * @param covered the change sets up to this change log row keep the old keys; {@link #EVICTED} if
+ *     none does
  * @param change gives the new keys to a version of the row
  */
 public record RenumberedRow(long from, long to, long covered, UnaryOperator<RowImage> change) {
+  /** An eviction gives the new keys to the ordered rows, too. */
+  public static final long EVICTED = -1;
+
   /** This step and the next one of the same row. */
   public RenumberedRow then(RenumberedRow next) {
     return new RenumberedRow(
-        from, next.to, covered, image -> next.change.apply(change.apply(image)));
+        from,
+        next.to,
+        covered == EVICTED ? next.covered : covered,
+        image -> next.change.apply(change.apply(image)));
   }
 }

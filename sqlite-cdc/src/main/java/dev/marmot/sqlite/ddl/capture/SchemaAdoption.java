@@ -6,10 +6,12 @@ import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.capture.Recognised.Rows;
 import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.model.MigratedColumn;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.model.SchemaChange;
 import dev.marmot.sqlite.ddl.model.SchemaMerge;
@@ -20,6 +22,7 @@ import dev.marmot.sqlite.ddl.state.UncertainTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.kept.KeptImages;
 import dev.marmot.sqlite.kept.KeptRows;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.search.IndexCapture;
 import java.sql.Connection;
@@ -31,6 +34,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Makes a changed schema the known one, and logs the rows that changed with it. Confined to the
@@ -108,17 +113,20 @@ final class SchemaAdoption {
       throws SQLException {
     boolean unknown = table.rows() == Rows.UNCERTAIN || table.rows() == Rows.UNPROVEN;
     boolean merging = keepsBeforeImages(table);
-    // A resent row takes the before-image from the next update, so only a difference is resent.
-    boolean uncertain = table.rows() == Rows.UNCERTAIN && !(merging && isUnaltered(table, known));
+    boolean uncertain =
+        table.rows() == Rows.UNCERTAIN && options.keeps(SchemaRule.UNCERTAIN_ROWS_ARE_SENT);
     // The application's writes travel as what they are. The comparison finds what they then miss.
     boolean spared = unknown && merging && options.keeps(MergeRule.WRITTEN_ROWS_ARE_NOT_RESENT);
     LoggedKeys written = new LoggedKeys(table.table(), file.formerSeq());
+    String resend =
+        HookSql.logAllKeys(table.table()) + " WHERE " + (spared ? written.without() : "1");
     if ((table.rows() == Rows.NEW && options.keeps(SchemaRule.NEW_ROWS_ARE_SENT))
-        || (uncertain && options.keeps(SchemaRule.UNCERTAIN_ROWS_ARE_SENT))
+        || (uncertain && !(merging && keptItsColumns(table, known)))
         || isConvertedTwice(table.id(), known)) {
-      Statements.execute(
-          connection,
-          HookSql.logAllKeys(table.table()) + (spared ? " WHERE " + written.without() : ""));
+      Statements.execute(connection, resend);
+    } else if (uncertain) {
+      // A resent row takes the before-image from the next update, so only a difference is resent.
+      resendUnfilled(resend, table, known);
     }
     // Otherwise a version on its way would replace what was written while there were no triggers.
     boolean outdated = table.rebuilt() && options.keeps(MergeRule.REBUILDS_OUTDATE_SENT_ROWS);
@@ -133,11 +141,38 @@ final class SchemaAdoption {
     }
   }
 
-  private boolean isUnaltered(Recognised.Table table, KnownFile known) {
+  /** Whether at most columns were added or dropped, and the triggers stayed in place. */
+  private boolean keptItsColumns(Recognised.Table table, KnownFile known) {
+    MigratedTable before = Objects.requireNonNull(known.schema().tables().get(table.id()));
+    MigratedTable now = Objects.requireNonNull(file.schema().tables().get(table.id()));
     return !table.rebuilt()
-        && Objects.equals(
-            known.schema().tables().get(table.id()), file.schema().tables().get(table.id()))
-        && options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT);
+        && (before.equals(now)
+            ? options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT)
+            : now.differsOnlyInColumns(before)
+                && options.keeps(MergeRule.FILLED_ROWS_ARE_NOT_RESENT));
+  }
+
+  /** A new column may be a renamed one, whose values the other nodes replace with the fill. */
+  private void resendUnfilled(String resend, Recognised.Table table, KnownFile known)
+      throws SQLException {
+    MigratedTable before = Objects.requireNonNull(known.schema().tables().get(table.id()));
+    List<MigratedColumn> added =
+        Objects.requireNonNull(file.schema().tables().get(table.id())).columns().stream()
+            .filter(it -> before.column(it.id()).isEmpty())
+            .toList();
+    if (added.isEmpty()) {
+      return;
+    }
+    try (CastQuery query =
+        new CastQuery(
+            connection,
+            p ->
+                IntStream.range(0, added.size())
+                    .mapToObj(
+                        i -> UnloggedChanges.differs(Sql.quote(added.get(i).name()), p.at(i + 1)))
+                    .collect(Collectors.joining(",", resend + " AND 1 IN (", ")")))) {
+      query.bind(added.stream().map(MigratedColumn::fill).toList()).update();
+    }
   }
 
   private boolean keepsBeforeImages(Recognised.Table table) {

@@ -103,15 +103,18 @@ record UnloggedChanges(
         && !column.equals(match.staying().get(table().columns().get(place).name()));
   }
 
+  /** The condition that a column has another value or storage class. */
+  static String differs(String column, String value) {
+    return "(+%1$s COLLATE BINARY IS NOT +%2$s OR typeof(%1$s)<>typeof(%2$s))"
+        .formatted(column, value);
+  }
+
   private static boolean hasOther(
       Connection file, String rows, String column, List<SqliteValue> value, String also)
       throws SQLException {
     try (CastQuery query =
         new CastQuery(
-            file,
-            p ->
-                "SELECT EXISTS(SELECT 1%1$s(+%2$s COLLATE BINARY IS NOT +%3$s OR typeof(%2$s)<>typeof(%3$s))%4$s)"
-                    .formatted(rows, column, p.at(1), also))) {
+            file, p -> "SELECT EXISTS(SELECT 1" + rows + differs(column, p.at(1)) + also + ")")) {
       return query.bind(value).number(0) != 0;
     }
   }

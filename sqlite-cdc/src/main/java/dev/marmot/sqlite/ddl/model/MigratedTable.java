@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.ddl.model;
 
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -45,5 +46,28 @@ public record MigratedTable(
   public Optional<MigratedColumn> column(String columnName) {
     String folded = Sql.fold(columnName);
     return columns.stream().filter(column -> Sql.fold(column.name()).equals(folded)).findFirst();
+  }
+
+  /** Whether it differs from an earlier version at most in which columns it has, and in names. */
+  public boolean differsOnlyInColumns(MigratedTable earlier) {
+    return TableMerge.sameDefinitions(earlier, this);
+  }
+
+  /**
+   * Whether its CHECK constraints certainly refuse the same rows as those of an earlier version.
+   */
+  public boolean hasChecksOf(MigratedTable earlier) {
+    if (sql.equals(earlier.sql)) {
+      return true;
+    }
+    long checks = checks();
+    return checks == earlier.checks()
+        && (checks == 0
+            || (differsOnlyInColumns(earlier)
+                && (columns.containsAll(earlier.columns) || earlier.columns.containsAll(columns))));
+  }
+
+  private long checks() {
+    return SqlTokens.of(sql).stream().filter(it -> it.is("CHECK")).count();
   }
 }

@@ -97,8 +97,12 @@ public final class SchemaMerge {
     for (Step step : change.steps()) {
       if (step instanceof TableAltered altered) {
         MigratedTable common = schema.tables().get(altered.after().id());
-        boolean known = altered.before().equals(common) || altered.after().equals(common);
-        if (!known || hadOthers(common, altered.after(), schema)) {
+        boolean known =
+            altered.before().equals(common)
+                || altered.after().equals(common)
+                || (common != null
+                    && TableMerge.commute(altered.before(), altered.after(), common));
+        if (!known || hadOthers(common, altered, schema)) {
           tables.add(altered.after().id());
         }
       } else if (step instanceof TableCreated created) {
@@ -114,9 +118,10 @@ public final class SchemaMerge {
 
   /** Whether others had a column that is new for the author, and dropped it. */
   private static boolean hadOthers(
-      @Nullable MigratedTable common, MigratedTable after, FileSchema schema) {
+      @Nullable MigratedTable common, TableAltered altered, FileSchema schema) {
     return common != null
-        && after.columns().stream()
+        && altered.after().columns().stream()
+            .filter(c -> altered.before().column(c.id()).isEmpty())
             .anyMatch(c -> common.column(c.id()).isEmpty() && schema.usedIds().contains(c.id()));
   }
 

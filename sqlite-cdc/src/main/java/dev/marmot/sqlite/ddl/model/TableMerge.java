@@ -68,8 +68,25 @@ final class TableMerge {
     }
   }
 
+  /**
+   * Whether two changes leave the same rows in either order: each only adds, drops or renames
+   * columns, they add different ones, and the merged table has both changes.
+   */
+  static boolean commute(MigratedTable before, MigratedTable after, MigratedTable current) {
+    if (!sameDefinitions(before, after)
+        || !sameDefinitions(before, current)
+        || after.columns().stream()
+            .anyMatch(
+                it -> before.column(it.id()).isEmpty() && current.column(it.id()).isPresent())) {
+      return false;
+    }
+    List<SchemaConflict> conflicts = new ArrayList<>();
+    var unused = merge(before, after, current, conflicts::add);
+    return conflicts.isEmpty();
+  }
+
   /** Whether the second differs only in which columns there are, and in what they are called. */
-  private static boolean sameDefinitions(MigratedTable one, MigratedTable two) {
+  static boolean sameDefinitions(MigratedTable one, MigratedTable two) {
     TableText first = TableText.parse(one.sql());
     TableText second = TableText.parse(two.sql());
     return first.rest().equals(second.rest())

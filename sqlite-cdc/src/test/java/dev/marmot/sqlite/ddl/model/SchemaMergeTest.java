@@ -9,6 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two applications change the same schema at the same time; the first one is ordered first. */
 class SchemaMergeTest {
@@ -224,6 +226,22 @@ class SchemaMergeTest {
     assertThat(SchemaMerge.changedByBoth(mine, merge(same).schema())).isEmpty();
     assertThat(SchemaMerge.changedByBoth(mine, merge(same, dropped).schema()))
         .containsExactly(table);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ADD e, false",
+    "DROP b, false",
+    "RENAME b TO e, false",
+    "ADD d DEFAULT 1, true",
+    "RENAME b TO d, true"
+  })
+  void addedColumn_resendsItsTable_onlyIfTheOtherChangeDoesNotCommute(String other, boolean resends)
+      throws SQLException {
+    SchemaChange mine = two.change("ALTER TABLE t ADD d");
+    FileSchema common = merge(one.change("ALTER TABLE t " + other)).schema();
+
+    assertThat(SchemaMerge.changedByBoth(mine, common)).hasSize(resends ? 1 : 0);
   }
 
   @Test

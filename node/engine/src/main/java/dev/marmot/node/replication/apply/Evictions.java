@@ -47,7 +47,8 @@ record Evictions(
     }
     List<RowImage> shadowed = takeShadowed(RowidRules.newKeys(moves(evicted)));
     if (!shown.isEmpty()) {
-      moveStored(shown);
+      Runnable moves = () -> moveStored(shown);
+      tx.merging().ifPresentOrElse(it -> it.evict(moves), moves);
     }
     shadowed.forEach(this::putBack);
   }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -147,16 +146,14 @@ public final class Round {
 
   /**
    * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
-   * the application wrote the row, it was restarted around a migration of the row's table, or two
-   * nodes altered the row's table.
+   * the application wrote the row, or it was restarted around a migration of the row's table.
    */
   boolean hasStatedCause(WholeUpdate update) {
     boolean anyRow = update.row().isEmpty();
     return primaries.contains(update.node())
         || of(update.node())
             .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
-        || migratedAroundRestart(update.node(), update.table())
-        || wasAlteredByTwo(update.table());
+        || migratedAroundRestart(update.node(), update.table());
   }
 
   private boolean migratedAroundRestart(int node, String table) {
@@ -164,24 +161,15 @@ public final class Round {
         && of(node).anyMatch(it -> it.altered().equals(Optional.of(table)));
   }
 
-  /** Whether the manual allows that. */
+  /** Whether the manual allows that: a switch was forced, or no trigger may have seen them. */
   boolean losesIncrements(String table) {
-    return hasPrimary()
-        || wasAlteredByTwo(table)
-        || restarted.stream().anyMatch(node -> migratedAroundRestart(node, table));
-  }
-
-  /** For an empty name, whether any table was. */
-  private boolean wasAlteredByTwo(String table) {
-    return commits.stream()
-        .filter(
-            it -> it.altered().filter(name -> table.isEmpty() || name.equals(table)).isPresent())
-        .collect(
-            Collectors.groupingBy(
-                Commit::altered, Collectors.mapping(Commit::node, Collectors.toSet())))
-        .values()
-        .stream()
-        .anyMatch(nodes -> nodes.size() > 1);
+    return !fenced.isEmpty()
+        || restarted.stream()
+            .flatMap(this::of)
+            .anyMatch(
+                it ->
+                    it.actions().contains(Action.REBUILD)
+                        && it.altered().equals(Optional.of(table)));
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */
