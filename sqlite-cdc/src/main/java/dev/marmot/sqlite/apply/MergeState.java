@@ -196,6 +196,12 @@ public final class MergeState {
     return foreignKeys;
   }
 
+  /** Whether {@link #uncertainTables} is worth asking; quick enough for every row. */
+  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  boolean mayHaveUncertainTables() {
+    return !uncertain.isEmpty() || tracker.known().orElse(FileSchema.EMPTY) != uncertainIn;
+  }
+
   /** The identities of the tables that await a comparison with the other nodes. */
   @SuppressWarnings("ReferenceEquality") // each change makes another object
   Set<Long> uncertainTables() throws SQLException {

@@ -126,6 +126,7 @@ final class SqliteMerging implements MergeTarget {
   public boolean mayHaveUnseenWrites(ReplicaRow row) {
     return row instanceof TableRow stored
         && state.isActive()
+        && state.mayHaveUncertainTables()
         && in.open()
             .get("read the schema", state::uncertainTables)
             .contains(stored.table().schema().identity());

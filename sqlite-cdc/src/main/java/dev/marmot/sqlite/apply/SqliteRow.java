@@ -45,7 +45,9 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
 
   @Override
   public final Optional<Parked> parked() {
-    return open.get("read deferred rows", () -> in.kept().parked().get(key));
+    return in.kept().parked().any()
+        ? open.get("read deferred rows", () -> in.kept().parked().get(key))
+        : Optional.empty();
   }
 
   @Override
@@ -79,8 +81,9 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
 
   @Override
   public final Optional<Held> held() {
-    return open.get(
-        "read rejected rows", () -> in.kept().held().get(image.table(), image.keyHash()));
+    return in.kept().held().any()
+        ? open.get("read rejected rows", () -> in.kept().held().get(image.table(), image.keyHash()))
+        : Optional.empty();
   }
 
   @Override

@@ -304,7 +304,7 @@ public final class TableWriter implements AutoCloseable {
       return false;
     }
     Upsert upsert = upserts.of(first);
-    List<SqliteValue> values = new ArrayList<>();
+    List<SqliteValue> values = new ArrayList<>(images.size() * (1 + schema.columns().size()));
     for (RowImage image : images) {
       if (!Objects.equals(image.shape(), first)) { // quicker where it is the same object
         return false;

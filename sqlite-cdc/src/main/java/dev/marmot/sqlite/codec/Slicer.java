@@ -62,8 +62,10 @@ public final class Slicer {
 
   /** About how many uncompressed bytes the image takes; never less than its values. */
   public static long rawBytes(RowImage image) {
-    long size =
-        ROW_OVERHEAD + bytes(image.key()) + bytes(image.values()) + bytes(image.edit().newKey());
+    long size = ROW_OVERHEAD + bytes(image.key()) + bytes(image.values());
+    if (image.tombstone()) {
+      size += bytes(image.edit().newKey());
+    }
     List<Edit.Former> former = image.edit().former();
     for (int i = 0; i < former.size(); i++) {
       size += 2 * VALUE_OVERHEAD + bytes(former.get(i).value());

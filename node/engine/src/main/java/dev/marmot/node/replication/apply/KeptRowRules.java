@@ -12,6 +12,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Stores deferred (parked) and rejected (held) rows once nothing is in their way. Confined to one
@@ -112,10 +113,13 @@ final class KeptRowRules {
 
   /** A newer image of the key is here: the older one is not in the way, nor waited for. */
   void supersede(ReplicaRow row) {
-    row.parked()
-        .map(Parked::image)
-        .or(() -> row.held().filter(KeptRowRules::isContested).map(Held::image))
-        .ifPresent(this::release);
+    Optional<Parked> parked = row.parked();
+    Optional<Held> held = row.held();
+    if (parked.isPresent()) {
+      release(parked.get().image());
+    } else if (held.isPresent() && isContested(held.get())) {
+      release(held.get().image());
+    }
     row.unpark();
     row.unhold();
   }

@@ -161,7 +161,7 @@ final class MergeRules {
    */
   private void keepEarlier(ReplicaRow row, @Nullable RowImage ordered) {
     RowImage sent = row.image();
-    List<Integer> moved = references.computeIfAbsent(sent.table(), table -> references(row));
+    List<Integer> moved = references(row);
     boolean moves =
         !moved.isEmpty()
             && sent.edit().hasBeforeImage()
@@ -213,7 +213,17 @@ final class MergeRules {
         && columns.stream().anyMatch(i -> !stored.values().get(i).equals(sent.values().get(i)));
   }
 
+  /** No lambda for each row: Java's first compiler makes them slowly. */
   private List<Integer> references(ReplicaRow row) {
+    List<Integer> known = references.get(row.image().table());
+    if (known == null) {
+      known = readReferences(row);
+      references.put(row.image().table(), known);
+    }
+    return known;
+  }
+
+  private List<Integer> readReferences(ReplicaRow row) {
     int keys = row.image().key().size();
     List<Integer> columns =
         target.foreignKeys().any()
