@@ -396,7 +396,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public void reserveKeys(Runnable writing) {
     if (sides().keysAreDue(writing)) {
-      try (ApplyTransaction transaction = begin()) {
+      try (ApplyTransaction transaction = beginEchoes()) {
         transaction.commit();
       }
     }
