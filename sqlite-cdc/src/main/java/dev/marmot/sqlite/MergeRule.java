@@ -139,6 +139,8 @@ public enum MergeRule {
   PASSED_CHILDREN_ARE_LOGGED,
   /** A child would pass to another row, which was inserted after its parent was deleted. */
   REUSED_KEYS_ARE_DELETES,
+  /** Any concurrent write of such a child would make it an orphan of the deleted row. */
+  REUSED_KEYS_KEEP_NEW_CHILDREN,
   /** The same where the child is ordered first. */
   PENDING_REUSE_COUNTS,
   /** Each node would log an orphan at the position at which it meets it. */
@@ -179,6 +181,12 @@ public enum MergeRule {
   LOGGED_INCREMENTS_ADD,
   /** The same where that node cannot tell the ordered row, and has to send its own again. */
   ORDERED_COUNTERS_ARE_KNOWN,
+  /** The local row equals that estimate, so a delete would end its updates without an entry. */
+  ESTIMATES_HIDE_NO_LOSS,
+  /**
+   * The file had no row under a deferred key. Removing a new one there would delete the old one.
+   */
+  DEFERRED_ROWS_OUTLAST_INSERTS,
   /** A pending update would revive a row whose delete and resend a snapshot brings. */
   RESENT_DELETES_STAY,
   /** An outdated repair would stay visible while the newer row collides with an unsent one. */

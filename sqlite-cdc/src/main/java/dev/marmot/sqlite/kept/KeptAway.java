@@ -5,6 +5,7 @@ import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.db.Query;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -15,9 +16,11 @@ public final class KeptAway implements AutoCloseable {
   private final Query any;
   private final Query one;
   private final Query hidden;
+  private final Query parked;
 
   public KeptAway(Connection connection) throws SQLException {
     hidden = HiddenRows.select(connection);
+    parked = new Query(connection, "SELECT image FROM main.__marmot_parked WHERE tbl=?1 AND k=?2");
     any =
         new Query(
             connection,
@@ -46,14 +49,24 @@ public final class KeptAway implements AutoCloseable {
     return Images.bind(one, key).bind(3, HeldRows.key(keyHash)).number(0) != 0;
   }
 
-  /** See {@link HiddenRows#withSeen}. */
+  /** See {@link HiddenRows#withSeen}. Under the key of a deferred row, the file had no row. */
   public List<RowImage> shadowed(RowKey key) throws SQLException {
-    return HiddenRows.withSeen(hidden, key);
+    List<RowImage> rows = new ArrayList<>(HiddenRows.withSeen(hidden, key));
+    if (rows.isEmpty()) {
+      Images.bind(parked, key)
+          .forEach(
+              row -> {
+                RowImage image = Images.of(row.bytes(0));
+                rows.addAll(List.of(image, image.keyOnly()));
+              });
+    }
+    return rows;
   }
 
   @Override
   public void close() throws SQLException {
     hidden.close();
+    parked.close();
     any.close();
     one.close();
   }

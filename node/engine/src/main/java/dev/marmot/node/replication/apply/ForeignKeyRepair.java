@@ -52,6 +52,9 @@ final class ForeignKeyRepair {
   /** Key hashes of removed rows whose keys the change set gives to other rows. */
   private final Set<Long> reused = new HashSet<>();
 
+  /** By key hash, the inserts and moves of children in the change set. */
+  private final Map<Long, RowImage> attached = new HashMap<>();
+
   /** By table, whether it has references. */
   private final Map<String, Boolean> children = new HashMap<>();
 
@@ -133,6 +136,25 @@ final class ForeignKeyRepair {
       deleted.ifPresent(removed::add);
       deleted.ifPresent(it -> reused.add(it.keyHash()));
     }
+  }
+
+  /** The change set inserts the row, or changes one of its references. */
+  void attached(RowImage sent) {
+    if (watches(sent) && target.keeps(MergeRule.REUSED_KEYS_KEEP_NEW_CHILDREN)) {
+      attached.put(sent.keyHash(), sent);
+    }
+  }
+
+  /**
+   * Whether the node that has reused the parent's key has itself given the child to the new row.
+   */
+  private boolean belongsToNewRow(Orphan orphan) {
+    RowImage sent = attached.get(orphan.child().keyHash());
+    return sent != null
+        && reused.contains(orphan.parent().keyHash())
+        && (sent.edit().hasBeforeImage()
+            ? hasReference(sent, orphan) && !hasReference(RowPatches.before(sent), orphan)
+            : sent.sameContent(orphan.child()));
   }
 
   /** Whether this node has deleted the ordered row, and has put another one under its key. */
@@ -247,8 +269,8 @@ final class ForeignKeyRepair {
       removed.clear();
       for (Orphan orphan : orphans) {
         if (contested.contains(orphan.parent().keyHash())
-            || isPending(orphan.child())
-            || isUnseen(orphan.child())) {
+            || ((isPending(orphan.child()) || isUnseen(orphan.child()))
+                && !belongsToNewRow(orphan))) {
           repair(orphan);
         }
       }

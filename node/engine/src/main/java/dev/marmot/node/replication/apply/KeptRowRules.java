@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
@@ -37,6 +38,12 @@ final class KeptRowRules {
             hide(row);
             tx.unpark(parked);
             row.skip();
+            tx.merging()
+                .filter(
+                    it ->
+                        it.merges(row.image().table())
+                            && it.keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS))
+                .ifPresent(it -> it.keepSeen(row, row.image().keyOnly()));
           } else {
             rejudge(parked, row);
           }

@@ -174,6 +174,9 @@ final class MergeRules {
               applying.position(),
               applying.changes().file());
     }
+    if (moves || sent.edit().kind() == Edit.Kind.INSERT) {
+      repair.attached(sent);
+    }
     if (sent.edit().isWhole()
         && !moved.isEmpty()
         && target.keeps(MergeRule.WHOLE_MOVES_ARE_CHECKED)) {

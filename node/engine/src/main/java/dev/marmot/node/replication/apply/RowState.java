@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -41,8 +42,10 @@ record RowState(Race race, @Nullable RowImage ordered, @Nullable Local local) {
     static Local of(MergeTarget target, ReplicaRow row, Optional<RowImage> seen) {
       boolean existed = seen.filter(it -> !it.tombstone()).isPresent();
       boolean isNew = seen.isPresent() && !existed && row.stored().isPresent();
+      // Without a before-image the ordered row may be an estimate, which has the local values.
       boolean isOrdered =
           row.image().edit().replaces()
+              && (seen.isPresent() || !target.keeps(MergeRule.ESTIMATES_HIDE_NO_LOSS))
               && row.stored()
                   .flatMap(it -> target.ordered(row).filter(it::sameContent))
                   .isPresent();
