@@ -141,7 +141,9 @@ final class SchemaAdoption {
     }
   }
 
-  /** Whether at most columns were added or dropped, and the triggers stayed in place. */
+  /**
+   * Whether at most columns were added. One that seems dropped may have taken the name of another.
+   */
   private boolean keptItsColumns(Recognised.Table table, KnownFile known) {
     MigratedTable before = Objects.requireNonNull(known.schema().tables().get(table.id()));
     MigratedTable now = Objects.requireNonNull(file.schema().tables().get(table.id()));
@@ -149,6 +151,7 @@ final class SchemaAdoption {
         && (before.equals(now)
             ? options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT)
             : now.differsOnlyInColumns(before)
+                && now.columns().containsAll(before.columns())
                 && options.keeps(MergeRule.FILLED_ROWS_ARE_NOT_RESENT));
   }
 

@@ -161,15 +161,14 @@ public final class Round {
         && of(node).anyMatch(it -> it.altered().equals(Optional.of(table)));
   }
 
-  /** Whether the manual allows that: a switch was forced, or no trigger may have seen them. */
+  /** Whether the manual allows that: a switch was forced, or the table may have been resent. */
   boolean losesIncrements(String table) {
     return !fenced.isEmpty()
         || restarted.stream()
             .flatMap(this::of)
             .anyMatch(
                 it ->
-                    it.actions().contains(Action.REBUILD)
-                        && it.altered().equals(Optional.of(table)));
+                    !it.sql().contains(" ADD COLUMN ") && it.altered().equals(Optional.of(table)));
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */
