@@ -171,6 +171,9 @@ public final class DatabaseReplica implements WritableReplica {
 
   @Override
   public Optional<String> delay() {
+    if (replicator.fencing().filter(Fencing::isSuspected).isPresent()) {
+      return Optional.of("it has commits to roll back");
+    }
     return replicator.hold().state().or(replicator.breaker()::state).or(replicator::error);
   }
 

@@ -39,7 +39,7 @@ public final class Fencing {
   private volatile boolean due;
   private volatile boolean suspect;
   private volatile Optional<Rollback> last = Optional.empty();
-  private long waivedThrough = NEVER;
+  private volatile long waivedThrough = NEVER;
 
   /** A finished rollback. Immutable. */
   public record Rollback(RolledBack commits, long nanos) {}
@@ -100,15 +100,23 @@ public final class Fencing {
     suspect = true;
   }
 
+  /**
+   * Whether a rollback is about to be due. Such a node must not stand for election: it would fence
+   * the primary, which may be the last node that can give a snapshot.
+   */
+  public boolean isSuspected() {
+    return suspect && waivedThrough == NEVER;
+  }
+
   /** Call before each step; returns whether it may go on. */
   boolean allowsStep() {
     if (suspect && !isDue()) {
-      suspect = false;
       try (ApplyTransaction tx = store.begin()) {
         if (mustBeClean(List.of()) && tx.hasUnsent()) {
           begin();
         }
       }
+      suspect = false;
     }
     return !isDue();
   }

@@ -140,7 +140,10 @@ final class Elections {
     /** The logs of a simulation keep nothing for a node that lags, so one entry is a lag. */
     private Candidate candidate() {
       boolean waits = process.applier.fencing().awaitsPrimary();
-      boolean fit = process.snapshotNeeded().isEmpty() && (waits || process.isReady());
+      boolean fit =
+          process.snapshotNeeded().isEmpty()
+              && !process.applier.fencing().isSuspected()
+              && (waits || process.isReady());
       return Candidate.newBuilder()
           .setObstacle(fit ? "" : "it is not ready")
           .setLagging(!waits && process.position() < raft.position())

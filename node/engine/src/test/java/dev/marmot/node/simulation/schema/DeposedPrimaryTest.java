@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.simulation.cluster.Interrupted;
@@ -117,6 +118,22 @@ final class DeposedPrimaryTest {
     assertThat(node(1).conflicts())
         .hasSize(2)
         .allMatch(entry -> entry.conflict().reason() == Conflict.Reason.ROLLED_BACK);
+  }
+
+  @Test
+  void standbyWithACommit_isSuspected_untilItsRollbackIsDue() throws SQLException {
+    start(false, Set.of());
+    Fencing fencing = node(2).applier().fencing();
+    assertThat(fencing.isSuspected()).isFalse();
+
+    write(2, "CREATE TABLE unsent(id INTEGER PRIMARY KEY)");
+    node(2).send(now + 1_000);
+    assertThat(fencing.isSuspected()).isTrue();
+    assertThat(fencing.isDue()).isFalse();
+
+    node(2).catchUp();
+    assertThat(fencing.isDue()).isTrue();
+    assertThat(fencing.isSuspected()).isFalse();
   }
 
   @Test
