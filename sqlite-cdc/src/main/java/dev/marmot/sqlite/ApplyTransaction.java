@@ -210,6 +210,10 @@ public interface ApplyTransaction extends AutoCloseable {
     /** Reason of a row that is tried again after each change set, since a repair should follow. */
     public static final String CONTESTED = "another row here has the same value in a UNIQUE column";
 
+    public boolean contested() {
+      return reason.equals(CONTESTED);
+    }
+
     /** Whether the row waits for further rows of {@code origin}. */
     public boolean waiting() {
       return reason.equals(WAITING);

@@ -187,6 +187,8 @@ public enum MergeRule {
    * The file had no row under a deferred key. Removing a new one there would delete the old one.
    */
   DEFERRED_ROWS_OUTLAST_INSERTS,
+  /** The receiver would update an outdated row, and overwrite the rejected version with it. */
+  SNAPSHOTS_AWAIT_REPAIRS,
   /** A pending update would revive a row whose delete and resend a snapshot brings. */
   RESENT_DELETES_STAY,
   /** An outdated repair would stay visible while the newer row collides with an unsent one. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ForeignKeyChecks;
@@ -207,12 +208,25 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public Optional<RowImage> seen(ReplicaRow row) {
-    return shadowed(row).stream().skip(1).findFirst().or(() -> inMemory(row, covered));
+    return seenInFile(row).or(() -> inMemory(row, covered));
+  }
+
+  private Optional<RowImage> seenInFile(ReplicaRow row) {
+    List<RowImage> kept = shadowed(row);
+    return kept.isEmpty() && isKeptOut(row) && keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS)
+        ? Optional.of(row.image().keyOnly().content())
+        : kept.stream().skip(1).findFirst();
+  }
+
+  /** Whether the application found no row. A rejected one can leave an older version there. */
+  private boolean isKeptOut(ReplicaRow row) {
+    return row.parked().isPresent()
+        || (row.held().filter(Held::contested).isPresent() && inserts(row, false));
   }
 
   @Override
   public Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq) {
-    Optional<RowImage> kept = shadowed(row).stream().skip(1).findFirst();
+    Optional<RowImage> kept = seenInFile(row);
     if (kept.isEmpty()) {
       long upTo = Math.max(applied, maxSeq);
       return inMemory(row, upTo)

@@ -222,9 +222,11 @@ public final class CaptureSide implements AutoCloseable {
     }
   }
 
-  private List<RowImage> shadowed(RowImage row) throws SQLException {
+  private List<RowImage> shadowed(RowImage row, boolean inserted) throws SQLException {
     return keptAway.shadowed(
-        Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key()));
+        Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key()),
+        row.keyHash(),
+        inserted);
   }
 
   /**

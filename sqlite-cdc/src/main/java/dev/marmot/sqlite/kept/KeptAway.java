@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.kept;
 
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.db.Query;
@@ -16,11 +17,15 @@ public final class KeptAway implements AutoCloseable {
   private final Query any;
   private final Query one;
   private final Query hidden;
-  private final Query parked;
+  private final Query keptOut;
 
   public KeptAway(Connection connection) throws SQLException {
     hidden = HiddenRows.select(connection);
-    parked = new Query(connection, "SELECT image FROM main.__marmot_parked WHERE tbl=?1 AND k=?2");
+    keptOut =
+        new Query(
+            connection,
+            "SELECT image FROM main.__marmot_parked WHERE tbl=?1 AND k=?2 UNION ALL"
+                + " SELECT image FROM main.__marmot_held WHERE tbl=?1 AND k=?3 AND reason=?4 AND ?5");
     any =
         new Query(
             connection,
@@ -49,11 +54,19 @@ public final class KeptAway implements AutoCloseable {
     return Images.bind(one, key).bind(3, HeldRows.key(keyHash)).number(0) != 0;
   }
 
-  /** See {@link HiddenRows#withSeen}. Under the key of a deferred row, the file had no row. */
-  public List<RowImage> shadowed(RowKey key) throws SQLException {
+  /**
+   * See {@link HiddenRows#withSeen}. Under the key of a deferred row, the file had no row.
+   *
+   * @param inserted whether the local writes begin with an insert; then that holds for a contested
+   *     row, too
+   */
+  public List<RowImage> shadowed(RowKey key, long keyHash, boolean inserted) throws SQLException {
     List<RowImage> rows = new ArrayList<>(HiddenRows.withSeen(hidden, key));
     if (rows.isEmpty()) {
-      Images.bind(parked, key)
+      Images.bind(keptOut, key)
+          .bind(3, HeldRows.key(keyHash))
+          .bind(4, Held.CONTESTED)
+          .bind(5, inserted ? 1 : 0)
           .forEach(
               row -> {
                 RowImage image = Images.of(row.bytes(0));
@@ -66,7 +79,7 @@ public final class KeptAway implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     hidden.close();
-    parked.close();
+    keptOut.close();
     any.close();
     one.close();
   }

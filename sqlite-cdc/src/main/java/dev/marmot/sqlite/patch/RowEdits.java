@@ -29,7 +29,7 @@ public final class RowEdits {
     /**
      * The ordered row, then the values on which the local row is based; as far as they are known.
      */
-    List<RowImage> under(RowImage row) throws SQLException;
+    List<RowImage> under(RowImage row, boolean inserted) throws SQLException;
   }
 
   RowEdits(
@@ -105,7 +105,8 @@ public final class RowEdits {
     }
     boolean reinserted =
         history.reinsertsAfter(afterSeq) && options.keeps(MergeRule.REINSERT_IS_INSERT);
-    List<RowImage> kept = row.over() ? shadowed.under(row) : List.of();
+    List<RowImage> kept =
+        row.over() ? shadowed.under(row, history.insertsAfter(afterSeq)) : List.of();
     RowImage before = resends ? null : before(row, history, kept, afterSeq);
 
     if (before == null) {

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
@@ -27,6 +28,7 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -271,7 +273,8 @@ public final class Staging {
           copy,
           new StagedStore(copy, side, hooks, options, state),
           leftOut,
-          resent.build().toArray());
+          resent.build().toArray(),
+          !HeldRows.anyContested(copy) && options.keeps(MergeRule.SNAPSHOTS_AWAIT_REPAIRS));
     }
   }
 

@@ -173,7 +173,16 @@ public final class Donation implements AutoCloseable {
 
   private boolean complete() {
     boolean whole = missing.keyHashes.isEmpty() || !rules.keep(Rule.DONOR_SENDS_THE_TAIL);
-    return whole && applier.state().position() >= position;
+    return whole && applier.state().position() >= position && !awaitsRepair();
+  }
+
+  /**
+   * The donor meets the same claim and undoes it. Once it has nothing left to send, none follows.
+   */
+  private boolean awaitsRepair() {
+    return purpose == Purpose.ANOTHER_NODE
+        && staged.awaitsRepair()
+        && (store.state().position() != applier.state().position() || store.pendingChanges() > 0);
   }
 
   /**

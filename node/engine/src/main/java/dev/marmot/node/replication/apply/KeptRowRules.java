@@ -7,7 +7,6 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
@@ -35,19 +34,21 @@ final class KeptRowRules {
         parked -> {
           ReplicaRow row = tx.row(parked.image());
           if (row.pending().isPresent() && rules.keep(Rule.PARKED_GIVES_WAY)) {
-            hide(row);
+            shadow(row);
             tx.unpark(parked);
-            row.skip();
-            tx.merging()
-                .filter(
-                    it ->
-                        it.merges(row.image().table())
-                            && it.keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS))
-                .ifPresent(it -> it.keepSeen(row, row.image().keyOnly()));
           } else {
             rejudge(parked, row);
           }
         });
+  }
+
+  /** The application has written the key of a row that is still deferred or rejected. */
+  private void shadow(ReplicaRow row) {
+    Optional<RowImage> seen =
+        tx.merging().filter(it -> it.merges(row.image().table())).flatMap(it -> it.seen(row));
+    hide(row);
+    row.skip();
+    seen.ifPresent(it -> tx.merging().orElseThrow().keepSeen(row, it));
   }
 
   private void rejudge(Parked parked, ReplicaRow row) {
@@ -83,7 +84,7 @@ final class KeptRowRules {
     ReplicaRow row = tx.row(held.image());
     try {
       boolean settled = tryAgain(row, held.origin());
-      if (settled && isContested(held)) {
+      if (settled && held.contested()) {
         release(row.image());
       }
       return settled;
@@ -95,8 +96,7 @@ final class KeptRowRules {
 
   private boolean tryAgain(ReplicaRow row, int origin) {
     if (row.pending().isPresent()) {
-      hide(row);
-      row.skip();
+      shadow(row);
       row.unhold();
       return true;
     }
@@ -124,16 +124,11 @@ final class KeptRowRules {
     Optional<Held> held = row.held();
     if (parked.isPresent()) {
       release(parked.get().image());
-    } else if (held.isPresent() && isContested(held.get())) {
-      release(held.get().image());
+    } else if (held.isPresent() && held.get().contested()) {
+      release(held.get().image()); // the others can be all rows of a migration
     }
     row.unpark();
     row.unhold();
-  }
-
-  /** The others can be all rows of a migration. */
-  private static boolean isContested(Held held) {
-    return held.reason().equals(Held.CONTESTED);
   }
 
   private void release(RowImage image) {

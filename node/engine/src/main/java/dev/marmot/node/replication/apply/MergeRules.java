@@ -120,7 +120,7 @@ final class MergeRules {
         && (before == null || one.hasYielded())) {
       unique.yielded(sent);
     }
-    if (result != null && !applying.own() && !target.isCopy() && unique.decides(row)) {
+    if (result != null && !target.isCopy() && unique.decides(row)) {
       unique.arrives(row, result);
     }
     if (result == null) {

@@ -107,12 +107,24 @@ final class UniqueRepair {
     yielded.add(repair.keyHash());
   }
 
-  /** Call before another node's image is written. */
+  /** Call before the image is written. */
   void arrives(ReplicaRow row, RowImage result) {
+    if (applying.own()) {
+      // A new row was taken back, which claims nothing for the one that it has shadowed.
+      RowImage sent = row.image();
+      if (sent.tombstone()
+          && sent.edit().isPatch()
+          && !sent.isRepair()
+          && !result.tombstone()
+          && target.keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS)) {
+        waiting.add(result.keyHash());
+      }
+      return;
+    }
     Optional<RowImage> kept =
         row.parked()
             .map(Parked::image)
-            .or(() -> row.held().filter(it -> it.reason().equals(Held.CONTESTED)).map(Held::image));
+            .or(() -> row.held().filter(Held::contested).map(Held::image));
     if (kept.isPresent()
         && !result.tombstone()
         && restorations(result, kept.stream().map(it -> tx.row(it).image())).isEmpty()

@@ -182,6 +182,10 @@ final class MergeScriptsTest {
       case "installs" -> {
         try (Donation begun = Objects.requireNonNull(donation)) {
           donation = null;
+          if (words.length > 2 && !begun.step()) {
+            cluster.order(Integer.parseInt(words[2].substring("from ".length())));
+            cluster.nodes.stream().filter(it -> it != node).forEach(MigratingNode::catchUp);
+          }
           assertThat(begun.step()).as("the snapshot is complete").isTrue();
           node.install(begun.seal());
         }
