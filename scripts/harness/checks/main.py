@@ -57,11 +57,11 @@ def _become(check: Check, arguments: list[str]) -> NoReturn:
 
 def _print_table(checks: Sequence[Check], with_packages: bool) -> None:
     for check in checks:
-        print(f"{check.name:<14}{check.about}")
+        print(f"{check.name:<20}{check.about}")
         for run in check.runs:
-            print(f"{'':<16}{run.tier:<10}{clock(run.budget):>6}  {run.arguments}".rstrip())
+            print(f"{'':<22}{run.tier:<10}{clock(run.budget):>6}  {run.arguments}".rstrip())
         if with_packages:
-            print(f"{'':<16}packages:", *(package.name for package in check.packages))
+            print(f"{'':<22}packages:", *(package.name for package in check.packages))
     budgets = {tier: sum(run.budget for check in checks for run in check.runs if run.tier == tier) for tier in TIERS}
     print("\nBudgets in minutes:", ", ".join(f"{tier} {clock(seconds)}" for tier, seconds in budgets.items()))
     print(f"\nusage: {USAGE}")

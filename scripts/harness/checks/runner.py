@@ -63,7 +63,7 @@ class Result:
 
     def __str__(self) -> str:
         verdict = self.verdict + (", OVER BUDGET" if self.seconds > self.run.budget else "")
-        return (f"{self.name:<14}{clock(self.seconds):>6} of {clock(self.run.budget):>5}  {verdict}"
+        return (f"{self.name:<20}{clock(self.seconds):>6} of {clock(self.run.budget):>5}  {verdict}"
                 f"  {self.run.arguments}").rstrip()
 
 
