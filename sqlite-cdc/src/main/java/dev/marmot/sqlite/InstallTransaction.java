@@ -3,6 +3,7 @@ package dev.marmot.sqlite;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 
 /**
  * Takes a snapshot into the live file, in one transaction (docs/internals/protocol.md#install, the
@@ -12,6 +13,23 @@ import java.util.Optional;
 public interface InstallTransaction extends AutoCloseable {
   /** Deletes change log rows up to this one, so that their keys are no longer pending. */
   void trimChangeLog(long maxSeq);
+
+  /** What the order log has done under a key between this file's position and the snapshot's. */
+  enum Since {
+    UNWRITTEN,
+    /** Only updates of a row that was there before. */
+    UPDATED,
+    /** The row may have been created, replaced or deleted. */
+    UNKNOWN
+  }
+
+  /**
+   * In tables that await their comparison, makes the keys pending whose differences from the
+   * snapshot only this file's application can have caused. Call it first.
+   *
+   * @param position of this file
+   */
+  default void keepUnseenWrites(long position, LongFunction<Since> byKeyHash) {}
 
   /** The keys of the change log that are still pending. */
   List<PendingKey> pending();

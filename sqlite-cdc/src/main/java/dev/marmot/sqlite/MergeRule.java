@@ -189,6 +189,10 @@ public enum MergeRule {
   DEFERRED_ROWS_OUTLAST_INSERTS,
   /** The receiver would update an outdated row, and overwrite the rejected version with it. */
   SNAPSHOTS_AWAIT_REPAIRS,
+  /** A snapshot would undo, without an entry, what a rebuilt table got while it had no triggers. */
+  INSTALL_KEEPS_UNSEEN_WRITES,
+  /** A snapshot's new column would turn a resend into a write, which overwrites other columns. */
+  FILLED_RESENDS_YIELD,
   /** A pending update would revive a row whose delete and resend a snapshot brings. */
   RESENT_DELETES_STAY,
   /** An outdated repair would stay visible while the newer row collides with an unsent one. */

@@ -100,6 +100,11 @@ public interface ReplicaStore
         return this == PATCHED || this == PATCHED_ALL;
       }
 
+      /** Whether such a write shows that its key has a row. */
+      public boolean leavesRow() {
+        return isPatch() || this == INSERTED || this == UPDATED_WHOLE;
+      }
+
       /** The sort is stored in the high bits of the slot, which earlier formats left empty. */
       public int in(int slot) {
         return slot | (ALL.indexOf(this) << SORT_SHIFT);

@@ -204,7 +204,7 @@ public final class MergeState {
 
   /** The identities of the tables that await a comparison with the other nodes. */
   @SuppressWarnings("ReferenceEquality") // each change makes another object
-  Set<Long> uncertainTables() throws SQLException {
+  public Set<Long> uncertainTables() throws SQLException {
     FileSchema known = tracker.known().orElse(FileSchema.EMPTY);
     if (known != uncertainIn) {
       uncertain =

@@ -39,6 +39,19 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
     in.side().again().add(table(), key);
   }
 
+  /** A migration has changed a pending row. One that no application wrote must still yield. */
+  private void sendAgain() {
+    if (in.side().options().keeps(MergeRule.FILLED_RESENDS_YIELD)
+        && in.open()
+            .get(
+                "read the change log",
+                () -> in.side().resends().isOnlyResent(table(), row.key(), 0))) {
+      resend();
+    } else {
+      send();
+    }
+  }
+
   List<ReplicaRow> dependents() throws SQLException {
     return in.side().again().sends()
         ? new ReferencingRows(in)
@@ -86,7 +99,7 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
             filled -> {
               if (TableRow.of(in, row.table(), filled).write() instanceof WriteResult.Stored) {
                 migration.orElseThrow().filled().put(filled.keyHash(), filled);
-                in.side().again().add(table(), filled.key());
+                sendAgain();
               }
             });
   }

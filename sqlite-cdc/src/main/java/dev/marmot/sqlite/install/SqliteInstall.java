@@ -31,6 +31,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 
 /**
  * Takes a snapshot into the live file, in one transaction of the write connection. Confined to the
@@ -121,6 +122,13 @@ public final class SqliteInstall implements InstallTransaction {
     covered = maxSeq;
     transaction.trimChangeLog(maxSeq);
     transaction.run("settle keys", () -> side.pending().settleUpTo(maxSeq));
+  }
+
+  @Override
+  public void keepUnseenWrites(long position, LongFunction<Since> byKeyHash) {
+    transaction.run(
+        "compare the rebuilt tables",
+        () -> new UncertainRows(side, differences, pending, byKeyHash).keep(position));
   }
 
   @Override

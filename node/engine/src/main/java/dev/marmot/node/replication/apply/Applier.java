@@ -288,11 +288,11 @@ public final class Applier {
     if (snapshot.state().position() < needed) {
       return false;
     }
-    fencing.install(file, snapshot, () -> install(file, snapshot, mine));
+    fencing.install(file, snapshot, () -> install(file, snapshot, mine, anew));
     return true;
   }
 
-  private void install(SnapshotTarget file, Snapshot snapshot, ReplicaState mine) {
+  private void install(SnapshotTarget file, Snapshot snapshot, ReplicaState mine, boolean anew) {
     ReplicaState theirs = snapshot.state();
     WriterWindow writers =
         new WriterWindow(rules.windowKeys(), file.writers(snapshot), theirs.windowStart());
@@ -301,7 +301,7 @@ public final class Applier {
     window = null; // whatever comes of it, what is stored counts
     moves = new RecentMoves();
     try (InstallTransaction tx = file.install(snapshot, observer::removing)) {
-      new InstallRules(tx, writers, self, rules).install(mine, theirs);
+      new InstallRules(tx, writers, self, rules).install(mine, theirs, anew);
       tx.commit();
     }
     fencing.installed();

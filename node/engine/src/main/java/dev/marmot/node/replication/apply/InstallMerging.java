@@ -1,11 +1,13 @@
 package dev.marmot.node.replication.apply;
 
+import com.google.common.base.Suppliers;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.InstallTransaction.Since;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -14,9 +16,11 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -61,6 +65,18 @@ final class InstallMerging {
     this.own = own;
     this.earlier = new EarlierVersions(tx, writers, cause);
     this.keys = new InstallKeyChanges(tx, writers, cause);
+  }
+
+  /** Call first, unless the rows of this file are in doubt. */
+  void keepUnseenWrites() {
+    if (writers.start() <= cause.base() + 1
+        && target.repairsYield()
+        && target.keeps(MergeRule.INSTALL_KEEPS_UNSEEN_WRITES)) {
+      Supplier<Map<Long, Since>> writes =
+          Suppliers.memoize(() -> writers.writesAfter(cause.base()));
+      install.keepUnseenWrites(
+          cause.base(), hash -> writes.get().getOrDefault(hash, Since.UNWRITTEN));
+    }
   }
 
   /**

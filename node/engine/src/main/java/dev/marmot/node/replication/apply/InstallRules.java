@@ -34,7 +34,10 @@ final class InstallRules {
     this.rules = rules;
   }
 
-  void install(ReplicaState mine, ReplicaState theirs) {
+  /**
+   * @param inDoubt whether the rows of this file may not be those of its position
+   */
+  void install(ReplicaState mine, ReplicaState theirs, boolean inDoubt) {
     if (rules.keep(Rule.INSTALL_WITH_BOOKKEEPING)) {
       theirs.last().forEach(tx::last);
       theirs.minEpoch().forEach(tx::minEpoch);
@@ -47,6 +50,11 @@ final class InstallRules {
         new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
     Optional<InstallMerging> merging =
         tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, own));
+    if (!inDoubt
+        && !mine.writers().hasOneWriter()
+        && mine.writers().number() == theirs.writers().number()) {
+      merging.ifPresent(InstallMerging::keepUnseenWrites);
+    }
     if (own.maxSeq() > mine.newestOwnSeq()) {
       merging.ifPresent(InstallMerging::beforeSettling);
     }

@@ -8,7 +8,6 @@ import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
@@ -77,7 +76,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
       return edit.isPatch();
     }
     WriterEntry last = window.lastWriter(sent.keyHash());
-    return last != null && last.sort() != Sort.OTHER && last.sort() != Sort.DELETED;
+    return last != null && last.sort().leavesRow();
   }
 
   /**

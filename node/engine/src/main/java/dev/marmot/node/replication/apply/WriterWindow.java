@@ -4,6 +4,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ForgottenRange;
+import dev.marmot.sqlite.InstallTransaction.Since;
 import dev.marmot.sqlite.KeyHashMap;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
@@ -12,10 +13,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -263,6 +266,35 @@ public final class WriterWindow {
       }
     }
     return changes;
+  }
+
+  /** By key hash, what was written after a position; the window must reach back to it. */
+  Map<Long, Since> writesAfter(long position) {
+    Set<Long> existing = new HashSet<>();
+    Map<Long, Since> writes = new HashMap<>();
+    for (WriterEntry entry : entries) {
+      WriterEntry.Sort sort = entry.sort();
+      if (sort == WriterEntry.Sort.UNCHANGED || sort == WriterEntry.Sort.KEY_CHANGES) {
+        continue;
+      }
+      for (long hash : entry.keyHashes()) {
+        if (entry.position() > position) {
+          // A row that is sent whole may be new.
+          if (sort.isPatch()
+              || (sort == WriterEntry.Sort.UPDATED_WHOLE && existing.contains(hash))) {
+            writes.putIfAbsent(hash, Since.UPDATED);
+          } else {
+            writes.put(hash, Since.UNKNOWN);
+          }
+        }
+        if (sort.leavesRow()) {
+          existing.add(hash);
+        } else {
+          existing.remove(hash);
+        }
+      }
+    }
+    return writes;
   }
 
   /** Positions from this one on are remembered. */
