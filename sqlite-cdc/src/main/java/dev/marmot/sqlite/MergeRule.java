@@ -193,6 +193,10 @@ public enum MergeRule {
   INSTALL_KEEPS_UNSEEN_WRITES,
   /** A snapshot's new column would turn a resend into a write, which overwrites other columns. */
   FILLED_RESENDS_YIELD,
+  /** Without before-images, each node would wait for the others to undo its own row. */
+  STUCK_CLAIMS_ASK_FOR_REPAIR,
+  /** A whole update would lose to a deferred row, and its old row would be removed. */
+  KEPT_VALUES_ARE_NO_CLAIMS,
   /** A pending update would revive a row whose delete and resend a snapshot brings. */
   RESENT_DELETES_STAY,
   /** An outdated repair would stay visible while the newer row collides with an unsent one. */

@@ -185,7 +185,7 @@ final class Collisions {
     Optional<RowImage> first =
         step.row().parkedColliders().stream()
             .map(parked -> tx.row(parked.image()).image())
-            .filter(it -> !isAboutToChange(it))
+            .filter(it -> !isAboutToChange(it) && !undo.keepsValues(step.row().image()))
             .findFirst();
     first.ifPresent(winner -> undo.lost(step.row().image(), winner));
     return first.isPresent();

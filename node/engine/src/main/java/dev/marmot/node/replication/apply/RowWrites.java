@@ -123,7 +123,7 @@ record RowWrites(
     } else if (outcome == Collisions.Outcome.BLOCKED
         || (!step.own() && KeptRowRules.awaitsParent(row, rules))) {
       row.delete();
-      row.park(changes.origin());
+      (undo == null ? row : undo.withFormerValues(row)).park(changes.origin());
     } else {
       store(row, changes.origin());
       if (!step.own() && row.isConvertedAhead()) {

@@ -56,6 +56,9 @@ final class UniqueRepair {
   /** Key hashes of the deferred and rejected rows that this change set leaves their values. */
   private final Set<Long> waiting = new HashSet<>();
 
+  /** Those of them that were sent whole. */
+  private final List<RowImage> updatedWhole = new ArrayList<>();
+
   /** By key hash, rows as they were before this change set gave them that key. */
   private final Map<Long, RowImage> rekeyed = new HashMap<>();
 
@@ -129,7 +132,58 @@ final class UniqueRepair {
         && !result.tombstone()
         && restorations(result, kept.stream().map(it -> tx.row(it).image())).isEmpty()
         && target.keeps(MergeRule.WAITING_ROWS_STAY_FIRST)) {
-      waiting.add(result.keyHash());
+      Edit edit = row.image().edit();
+      if (row.image().isRepair()
+          && edit.isPatch()
+          && edit.former().isEmpty()
+          && canBeUndone(kept.get())) {
+        earlier.add(kept.get());
+      } else {
+        waiting.add(result.keyHash());
+        if (edit.isWhole() && target.keeps(MergeRule.STUCK_CLAIMS_ASK_FOR_REPAIR)) {
+          updatedWhole.add(result);
+        }
+      }
+    }
+  }
+
+  private boolean canBeUndone(RowImage kept) {
+    return kept.edit().hasBeforeImage()
+        && !restorations(tx.row(kept).image(), Stream.of(tx.row(RowPatches.before(kept)).image()))
+            .isEmpty();
+  }
+
+  /** A whole row that is deferred keeps the values that it replaces, which its origin lacks. */
+  ReplicaRow withFormerValues(ReplicaRow row) {
+    RowImage image = row.image();
+    return !image.edit().isWhole() || !decides(row)
+        ? row
+        : replaced(image)
+            .findFirst()
+            .filter(it -> !it.tombstone())
+            .flatMap(
+                before -> target.groups(row).map(it -> it.diff(before.values(), image.values())))
+            .map(edit -> tx.row(image.edited(edit, image.over())))
+            .orElse(row);
+  }
+
+  /** Whether the row had its unique values in the version that this change set replaces. */
+  boolean keepsValues(RowImage row) {
+    return row.edit().isWhole()
+        && replaced(row).findAny().isPresent()
+        && restorations(row, replaced(row)).isEmpty()
+        && target.keeps(MergeRule.KEPT_VALUES_ARE_NO_CLAIMS);
+  }
+
+  /**
+   * The row's writer had no before-image either, so it may take this node's claim for the first
+   * one. An empty repair tells it otherwise.
+   */
+  private void askForRepair(ReplicaRow first) {
+    for (ReplicaRow claim : first.colliders()) {
+      if (claim.pending().isEmpty()) {
+        repairs.send(claim, claim.image().plain());
+      }
     }
   }
 
@@ -253,6 +307,10 @@ final class UniqueRepair {
     }
     restored.values().forEach(row -> tx.row(row).vacate());
     restored.forEach(this::restore);
+    updatedWhole.stream()
+        .map(tx::row)
+        .filter(it -> it.parked().isPresent())
+        .forEach(this::askForRepair);
   }
 
   /** Later writes that have taken the former values are undone as well, if all of them can be. */
