@@ -105,7 +105,7 @@ final class FileInDoubtTest extends WithReplicas {
     Replica a = node(true);
     CompletableFuture<FileInDoubtException> found = watched(a);
     shell(command);
-    assertThat(found.get(20, TimeUnit.SECONDS).what()).contains(what);
+    assertThat(found.get(1, TimeUnit.SECONDS).what()).contains(what);
     assertNothingIsDone(a);
   }
 
@@ -115,7 +115,7 @@ final class FileInDoubtTest extends WithReplicas {
     Replica a = node(true);
     CompletableFuture<FileInDoubtException> found = watched(a);
     shell("mv node1.db old.db && cp backup.db node1.db");
-    found.get(20, TimeUnit.SECONDS);
+    found.get(1, TimeUnit.SECONDS);
     assertThat(Shell.run(directory.resolve("old.db"), "SELECT count(*), max(id) FROM t"))
         .isEqualTo("800|900");
   }
@@ -128,7 +128,7 @@ final class FileInDoubtTest extends WithReplicas {
     CompletableFuture<FileInDoubtException> found = watched(a);
     shell("sqlite3 node1.db '.restore backup.db'");
     if (withMarmot) {
-      assertThat(found.get(20, TimeUnit.SECONDS).what()).contains("restored from an older copy");
+      assertThat(found.get(1, TimeUnit.SECONDS).what()).contains("restored from an older copy");
     }
     assertThatThrownBy(a::capture).isInstanceOf(FileInDoubtException.class);
     assertThat(Shell.run(a.file, "SELECT count(*) FROM t; PRAGMA integrity_check"))
