@@ -193,6 +193,12 @@ public enum MergeRule {
   INSTALL_KEEPS_UNSEEN_WRITES,
   /** A snapshot's new column would turn a resend into a write, which overwrites other columns. */
   FILLED_RESENDS_YIELD,
+  /**
+   * A resend that violates a new constraint would undo the migration's write, or delete its row.
+   */
+  VIOLATING_RESENDS_YIELD,
+  /** An update that violates a new constraint would delete its row, or revive a deleted one. */
+  VIOLATING_UPDATES_ARE_UNDONE,
   /** Without before-images, each node would wait for the others to undo its own row. */
   STUCK_CLAIMS_ASK_FOR_REPAIR,
   /** A whole update would lose to a deferred row, and its old row would be removed. */

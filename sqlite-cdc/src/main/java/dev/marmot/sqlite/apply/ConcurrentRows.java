@@ -4,6 +4,7 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaRow;
@@ -13,9 +14,13 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -31,6 +36,16 @@ final class ConcurrentRows {
   private final OrderedSchema change;
   private final List<Conflict> removed = new ArrayList<>();
 
+  /**
+   * @param authors the row that the migration or the snapshot has under a pending key
+   * @param ordered the same, or else what the key had before this node's writes
+   * @param outdated whether a stored row is going to be replaced anyway
+   */
+  private record Versions(
+      Function<ReplicaRow, Optional<RowImage>> authors,
+      Function<ReplicaRow, Optional<RowImage>> ordered,
+      Predicate<ReplicaRow> outdated) {}
+
   ConcurrentRows(
       SqliteTransaction tx, WriteSide side, MigrationState migration, OrderedSchema change) {
     this.tx = tx;
@@ -43,8 +58,11 @@ final class ConcurrentRows {
   void dropUnseen(List<RowImage> rows) {
     for (RowImage image : rows) {
       ReplicaRow row = tx.row(image);
-      if (row.held().filter(Held::waiting).isPresent()) {
+      // The author refuses a duplicate, and resends the version that it has.
+      boolean awaitsAuthor = undoing(row).isPresent() && !colliders(row).isEmpty();
+      if (row.held().filter(Held::waiting).isPresent() && !awaitsAuthor) {
         lost(image);
+        undoing(row).ifPresent(it -> it.notUndone(dropped(image)));
         row.unhold();
         row.resend();
       }
@@ -53,7 +71,11 @@ final class ConcurrentRows {
 
   /** Stores this node's rows again; the author's rows are in the tables or hidden by them. */
   void restoreLocal() {
-    restoreLocal(ReplicaRow::hidden, collider -> false);
+    restoreAll(
+        new Versions(
+            ReplicaRow::hidden,
+            row -> row.hidden().or(() -> undoing(row).flatMap(it -> it.ordered(row))),
+            collider -> false));
     tx.merging().ifPresent(this::rebaseRestored);
   }
 
@@ -74,11 +96,13 @@ final class ConcurrentRows {
     for (RowImage key : pendingInWidenedTables()) {
       snapshot.apply(tx.row(key)).ifPresent(image -> tx.row(image).backfill());
     }
-    restoreLocal(
-        snapshot,
-        collider ->
-            collider.pending().isEmpty()
-                && snapshot.apply(collider).filter(collider.image()::sameContent).isEmpty());
+    restoreAll(
+        new Versions(
+            snapshot,
+            row -> snapshot.apply(row).or(() -> Optional.of(row.image().keyOnly())),
+            collider ->
+                collider.pending().isEmpty()
+                    && snapshot.apply(collider).filter(collider.image()::sameContent).isEmpty()));
   }
 
   private List<RowImage> pendingInWidenedTables() throws SQLException {
@@ -103,28 +127,101 @@ final class ConcurrentRows {
     return keys;
   }
 
-  private void restoreLocal(
-      Function<ReplicaRow, Optional<RowImage>> ordered, Predicate<ReplicaRow> outdated) {
+  private void restoreAll(Versions versions) {
     for (LocalRow local : migration.setAside()) {
       ReplicaRow row = tx.row(local.image());
-      Optional<RowImage> authors = ordered.apply(row);
-      RowImage filled =
-          authors
-              .filter(image -> !row.image().tombstone())
-              .flatMap(image -> migration.backfill().into(row.image(), image))
-              .orElse(row.image());
-      if (store(filled, outdated)) {
-        migration.filled().put(filled.keyHash(), filled);
+      if (migration.overridden().contains(row.image().keyHash())) {
+        logIfDifferent(local, row.stored());
       } else {
-        lost(local.written());
-        authors.ifPresent(
-            image -> {
-              var unused = store(image, outdated);
-            });
+        restore(local, versions);
       }
-      if (row instanceof TableRow stored) {
-        side.again().add(stored.table().schema(), row.image().key());
+    }
+  }
+
+  private void restore(LocalRow local, Versions versions) {
+    ReplicaRow row = tx.row(local.image());
+    Optional<RowImage> authors = versions.authors().apply(row);
+    Optional<RowRepairs> repairs = row instanceof TableRow it ? it.repairs() : Optional.empty();
+    RowImage filled = filled(row.image(), authors);
+    boolean deleted =
+        authors.filter(RowImage::tombstone).isPresent()
+            && undoing(row).filter(it -> !it.mayInsert(row, false)).isPresent();
+    if (!deleted && store(filled, versions.outdated())) {
+      migration.filled().put(filled.keyHash(), filled);
+      repairs.ifPresent(RowRepairs::sendAgain);
+    } else if (side.options().keeps(MergeRule.VIOLATING_RESENDS_YIELD)
+        && repairs.map(it -> it.cancelResend(0)).orElse(false)) {
+      logIfDifferent(local, authors);
+      row.hold(change.origin(), Held.WAITING);
+    } else {
+      lost(local.written());
+      undo(row, versions);
+      repairs.ifPresent(RowRepairs::send);
+    }
+  }
+
+  /** Empty if the row's table does not merge. */
+  private Optional<MergeTarget> undoing(ReplicaRow row) {
+    return tx.merging()
+        .filter(
+            it ->
+                it.merges(row.image().table())
+                    && it.repairsYield()
+                    && it.keeps(MergeRule.VIOLATING_UPDATES_ARE_UNDONE));
+  }
+
+  /** Stores the ordered version of a pending row. Pending rows in its way return to theirs. */
+  private void undo(ReplicaRow row, Versions versions) {
+    Deque<RowImage> left = new ArrayDeque<>();
+    versions.ordered().apply(row).ifPresentOrElse(left::add, () -> warnUnlessNew(row));
+    Set<Long> undone = new HashSet<>(Set.of(row.image().keyHash()));
+    while (!left.isEmpty()) {
+      ReplicaRow ordered = tx.row(left.remove());
+      for (ReplicaRow collider :
+          undoing(row).isEmpty() ? List.<ReplicaRow>of() : colliders(ordered)) {
+        Optional<RowImage> version =
+            collider.pending().isEmpty() ? Optional.empty() : versions.ordered().apply(collider);
+        if (version.isPresent() && undone.add(collider.image().keyHash())) {
+          lost(collider.image());
+          collider.delete();
+          collider.send();
+          left.add(version.get());
+        }
       }
+      if (store(ordered.image(), versions.outdated())) {
+        undoing(row).ifPresent(target -> baseOn(ordered, target));
+      } else {
+        warnUnlessNew(ordered);
+      }
+    }
+  }
+
+  /** Otherwise the increments of other nodes that it has would be sent as this node's. */
+  private static void baseOn(ReplicaRow ordered, MergeTarget target) {
+    ordered.hide();
+    ordered.skip();
+    target.keepSeen(ordered, ordered.image());
+  }
+
+  private static List<ReplicaRow> colliders(ReplicaRow row) {
+    try {
+      return row.image().tombstone() ? List.of() : row.colliders();
+    } catch (RowRefusedException e) {
+      return List.of(); // an indexed expression fails for it, so no row is in its way
+    }
+  }
+
+  private RowImage filled(RowImage local, Optional<RowImage> authors) {
+    return authors
+        .filter(image -> !local.tombstone())
+        .flatMap(image -> migration.backfill().into(local, image))
+        .orElse(local);
+  }
+
+  /** A row that was only resent may hold a write that no trigger saw. */
+  private void logIfDifferent(LocalRow local, Optional<RowImage> authors) {
+    if (authors.filter(filled(tx.row(local.image()).image(), authors)::sameContent).isEmpty()) {
+      lost(local.written());
     }
   }
 
@@ -145,9 +242,18 @@ final class ConcurrentRows {
     }
   }
 
+  private void warnUnlessNew(ReplicaRow row) {
+    undoing(row)
+        .filter(it -> !it.inserts(row, false))
+        .ifPresent(it -> it.notUndone(dropped(row.image())));
+  }
+
+  private Conflict dropped(RowImage row) {
+    return new Conflict(row.plain(), 0, change.origin(), change.position(), Reason.DROPPED);
+  }
+
   private void lost(RowImage row) {
-    Conflict conflict =
-        new Conflict(row.plain(), 0, change.origin(), change.position(), Reason.DROPPED);
+    Conflict conflict = dropped(row);
     tx.conflict(conflict);
     removed.add(conflict);
   }

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.UniqueRules;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,17 +20,28 @@ import java.util.Set;
  * @param stricter ids of the tables that have gained a UNIQUE constraint
  * @param setAside pending rows that are out of their tables until the transaction decides on them
  * @param filled by key hash, pending rows that have taken the migration's values
+ * @param violating by key hash, the rows that the conversion has set aside
+ * @param overridden key hashes of those that were only resent, and that the author has written
  */
 record MigrationState(
-    Backfill backfill, Set<Long> stricter, List<LocalRow> setAside, Map<Long, RowImage> filled) {
+    Backfill backfill,
+    Set<Long> stricter,
+    List<LocalRow> setAside,
+    Map<Long, RowImage> filled,
+    Map<Long, RowImage> violating,
+    Set<Long> overridden) {
   static MigrationState of(AppliedSchema applied) {
     FileSchema before = applied.before().schema();
     FileSchema after = applied.after().schema();
+    Map<Long, RowImage> violating = new HashMap<>();
+    applied.rows().local().forEach(row -> violating.put(row.image().keyHash(), row.image()));
     return new MigrationState(
         new Backfill(before, after),
         UniqueRules.looser(before, after),
         new ArrayList<>(applied.rows().local()),
-        new HashMap<>());
+        new HashMap<>(),
+        violating,
+        new HashSet<>());
   }
 
   /** Answers once for each filled row, since later writes may replace those values. */

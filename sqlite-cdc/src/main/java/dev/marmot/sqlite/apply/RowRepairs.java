@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaRow;
@@ -40,7 +41,7 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
   }
 
   /** A migration has changed a pending row. One that no application wrote must still yield. */
-  private void sendAgain() {
+  void sendAgain() {
     if (in.side().options().keeps(MergeRule.FILLED_RESENDS_YIELD)
         && in.open()
             .get(
@@ -127,21 +128,34 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
    * @param fit how the foreign image was brought into the table's columns
    */
   Optional<ReplicaRow> overrideResend(ImageFit fit, long covered) {
-    if (!keeps(SchemaRule.RESENT_ROWS_LOSE)
-        || !in.open()
-            .get(
-                "read the change log",
-                () ->
-                    in.side()
-                        .resends()
-                        .cancel(table(), row.key(), row.image().keyHash(), covered))) {
+    if (!cancelResend(covered)) {
       return Optional.empty();
     }
+    in.side().migration().ifPresent(this::overrideViolating);
     RowImage image = row.image();
     RowImage completed = local().map(local -> fit.completed(image, local)).orElse(image);
     if (!completed.equals(image)) {
       resend();
     }
     return Optional.of(TableRow.of(in, row.table(), completed));
+  }
+
+  /** Whether the key was pending only for a resend, and is not any more. */
+  boolean cancelResend(long covered) {
+    return keeps(SchemaRule.RESENT_ROWS_LOSE)
+        && in.open()
+            .get(
+                "read the change log",
+                () ->
+                    in.side().resends().cancel(table(), row.key(), row.image().keyHash(), covered));
+  }
+
+  /** It waits for the arriving row, as rows that are not pending do, or it would seem deleted. */
+  private void overrideViolating(MigrationState migration) {
+    RowImage old = migration.violating().get(row.image().keyHash());
+    if (old != null && in.side().options().keeps(MergeRule.VIOLATING_RESENDS_YIELD)) {
+      migration.overridden().add(old.keyHash());
+      TableRow.of(in, row.table(), in.side().images().of(old).apply(old)).hold(0, Held.WAITING);
+    }
   }
 }

@@ -290,7 +290,7 @@ final class TableRow extends SqliteRow {
         : repairs().flatMap(repairs -> repairs.overrideResend(fit, covered));
   }
 
-  private Optional<RowRepairs> repairs() {
+  Optional<RowRepairs> repairs() {
     return Optional.ofNullable(values).map(key -> new RowRepairs(in, this, key));
   }
 
