@@ -17,7 +17,7 @@ from .trial import Trial, Way
 WAYS = {
     "alone": Way(lambda trial: trial.migrate(trial.nodes[0]), sole_migrator=True, sole_writer=True),
     "one": Way(lambda trial: trial.migrate(trial.nodes[0]), sole_migrator=True),
-    "rolling": Way(lambda trial: [trial.migrate(node) for node in trial.nodes], sole_migrator=False),
+    "rolling": Way(Trial.migrate_rolling, sole_migrator=False),
     "barrier": Way(Trial.migrate_in_turn, sole_migrator=True),
     "together": Way(lambda trial: trial.migrate(*trial.nodes), sole_migrator=False),
 }
@@ -90,6 +90,7 @@ def check_tools(names: list[str], ways: list[str], packages: str, home: str) -> 
     for tool, way, outcome in trials(itertools.product(tools, ways), packages, home):
         print(f"{tool.name:<12}{way:<10}{outcome.seconds:>8.1f}{outcome.rows:>8}  "
               + ", ".join(["FAILED" if outcome.wrong else "equal",
+                           *([f"{outcome.overtaken} overtaken"] if outcome.overtaken else []),
                            *(f"{number} {reason}" for reason, number in outcome.conflicts.items())])
               + "".join(f"\n  {line}" for line in outcome.wrong),
               flush=True)

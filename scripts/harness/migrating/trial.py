@@ -5,15 +5,17 @@ import os
 import sqlite3
 import subprocess
 import tempfile
+import threading
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Callable
 
 from ..applications import Applications
 from ..guarantees import fates, rows
 from ..node import marmot, wait
-from . import contents, judge, plain_notes, single_writer
+from . import arrival, contents, judge, plain_notes, single_writer
 from .application import Written, insert, note, write
 
 SEEDS = 200  # rows that are there before, and that one of the migrations changes
@@ -24,6 +26,7 @@ class Outcome:
     """What a trial tells."""
     seconds: float = 0
     rows: int = 0
+    overtaken: int = 0  # runs of the tool that had to be repeated
     conflicts: Counter = field(default_factory=Counter)  # by reason
     wrong: list = field(default_factory=list)
 
@@ -132,6 +135,28 @@ class Trial:
     def migrate(self, *nodes):
         """Runs all further migrations on these nodes at the same time."""
         return self.call(self.tool.migrate, *nodes)
+
+    def migrate_rolling(self) -> None:
+        """Without a barrier, the migration can arrive after the tool has made its plan. The tool then runs again."""
+        with contextlib.closing(contents.connect(self.nodes[0].db)) as db:
+            before = arrival.read(db)
+        done, wrong = threading.Event(), self.outcome.wrong
+        with ThreadPoolExecutor() as pool:
+            try:
+                arrivals = {node: pool.submit(arrival.is_atomic, node.db, before, done) for node in self.nodes[1:]}
+                self.migrate(self.nodes[0])
+                for node, atomic in arrivals.items():
+                    arrived, failures = atomic.done(), len(wrong)
+                    said = self.migrate(node)[0]
+                    if (len(wrong) > failures and "duplicate column name: colour" in said
+                            and not arrived and atomic.result(60)):
+                        wrong.pop()
+                        self.outcome.overtaken += 1
+                        self.migrate(node)
+            finally:
+                done.set()
+        for atomic in arrivals.values():
+            atomic.result()  # raises what its reader met
 
     def migrate_in_turn(self):
         """With a barrier before each further node, the tool has nothing left to do there."""
