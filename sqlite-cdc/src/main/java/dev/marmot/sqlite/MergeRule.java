@@ -199,6 +199,8 @@ public enum MergeRule {
   VIOLATING_RESENDS_YIELD,
   /** An update that violates a new constraint would delete its row, or revive a deleted one. */
   VIOLATING_UPDATES_ARE_UNDONE,
+  /** A delete that the operator has kept would yield to any update, and without an entry. */
+  KEPT_DELETES_COUNT,
   /** Without before-images, each node would wait for the others to undo its own row. */
   STUCK_CLAIMS_ASK_FOR_REPAIR,
   /** A whole update would lose to a deferred row, and its old row would be removed. */

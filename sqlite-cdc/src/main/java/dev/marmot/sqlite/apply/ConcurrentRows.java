@@ -144,7 +144,8 @@ final class ConcurrentRows {
     Optional<RowRepairs> repairs = row instanceof TableRow it ? it.repairs() : Optional.empty();
     RowImage filled = filled(row.image(), authors);
     boolean deleted =
-        authors.filter(RowImage::tombstone).isPresent()
+        !filled.tombstone()
+            && authors.filter(RowImage::tombstone).isPresent()
             && undoing(row).filter(it -> !it.mayInsert(row, false)).isPresent();
     if (!deleted && store(filled, versions.outdated())) {
       migration.filled().put(filled.keyHash(), filled);
@@ -249,7 +250,7 @@ final class ConcurrentRows {
   }
 
   private Conflict dropped(RowImage row) {
-    return new Conflict(row.plain(), 0, change.origin(), change.position(), Reason.DROPPED);
+    return new Conflict(row.content(), 0, change.origin(), change.position(), Reason.DROPPED);
   }
 
   private void lost(RowImage row) {

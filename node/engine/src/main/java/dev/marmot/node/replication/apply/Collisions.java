@@ -353,7 +353,7 @@ final class Collisions {
 
   /** Logs a pending row, in place of an older version that has lost in the same way. */
   void lost(RowImage image, int loser, Reason reason) {
-    Conflict entry = new Conflict(image.plain(), loser, changes.origin(), position, reason);
+    Conflict entry = new Conflict(image.content(), loser, changes.origin(), position, reason);
     tx.merging().ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
   }
 }

@@ -96,6 +96,13 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         || Resolver.isDropped(sent, race)) {
       return row;
     }
+    boolean keptDelete = isKeptDelete(row);
+    if (keptDelete) {
+      if (updatesExistingRow(sent)) {
+        return row; // only an update from before the term has an edit, and a delete wins over it
+      }
+      row.unskip(); // or the delete would win over the primary's write, too
+    }
     ReplicaRow winner = row.overrideResend(covered).orElse(null);
     if (winner == null) {
       return row;
@@ -108,7 +115,17 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         && !(image.edit().hasBeforeImage() && local.get().sameContent(RowPatches.before(image)))) {
       Reason reason = image.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
       collisions.lost(local.get(), self, reason);
+    } else if (keptDelete && !image.tombstone()) {
+      collisions.lost(image.keyOnly(), self, Reason.ROLLED_BACK);
     }
     return winner;
+  }
+
+  /** A standby applies rows under pending keys only after {@code marmot primary keep-unsent}. */
+  private boolean isKeptDelete(ReplicaRow row) {
+    return tx.hasOneWriter()
+        && row.pending().isPresent()
+        && row.stored().isEmpty()
+        && tx.merging().filter(it -> it.keeps(MergeRule.KEPT_DELETES_COUNT)).isPresent();
   }
 }

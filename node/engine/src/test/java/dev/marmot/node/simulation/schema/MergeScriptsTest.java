@@ -171,6 +171,7 @@ final class MergeScriptsTest {
       case "races" -> race(node, cluster.file(node.id), words[2]);
       case "refuses" -> node.store().refuseWrites(Optional.of("standby"));
       case "leads" -> cluster.makePrimary(node.id);
+      case "keeps" -> node.applier().fencing().waive(node.store(), Long.MAX_VALUE);
       case "warns" -> assertThat(node.store().warnings()).anyMatch(it -> it.startsWith(words[2]));
       case "stops" -> node.kill();
       case "starts" -> node.start();
