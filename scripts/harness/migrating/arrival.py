@@ -4,7 +4,7 @@ import sqlite3
 import threading
 from dataclasses import dataclass
 
-from . import judge
+from . import contents, judge
 from .application import columns
 
 
@@ -28,9 +28,9 @@ def read(db: sqlite3.Connection) -> State:
 
 def is_atomic(path: str, before: State, done: threading.Event) -> bool:
     """Waits for other columns; whether the tool's records came with them. False if there are none when done."""
-    with contextlib.closing(sqlite3.connect(path, timeout=60, isolation_level=None)) as db:
+    with contextlib.closing(contents.connect(path)) as db:
         while True:
-            last = done.wait(0.005)
+            last = done.wait(0.005)  # SQLite does not tell a reader of a commit
             now = read(db)
             if now.columns != before.columns:
                 return now.records != before.records
