@@ -85,6 +85,8 @@ public enum MergeRule {
 
   /** So would the updates between the start and the capture of that statement. */
   PIN_AT_START,
+  /** So would an update after a restart, if a snapshot brings the row's earlier writes. */
+  ROWS_AT_START_ARE_BEFORE_IMAGES,
   /** One renumbered row would make all pending updates of its node travel whole. */
   RENUMBERING_SPARES_OTHERS,
   /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */

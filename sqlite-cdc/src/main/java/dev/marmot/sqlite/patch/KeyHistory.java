@@ -47,6 +47,10 @@ final class KeyHistory {
 
   private long keyHash;
   private byte @Nullable [] before;
+
+  /** The before-image has an earlier process's writes up to this change log row; 0 for none. */
+  private long inherited;
+
   private long bytes = KEY_BYTES;
   private long oldest;
   private long newest;
@@ -176,6 +180,19 @@ final class KeyHistory {
   /** Whether the triggers that have logged its first write are still those of its table. */
   boolean keptItsTriggers() {
     return table.schema().id() == packedAs.schema().id();
+  }
+
+  /** Whether it has writes, and no version from before any of them. */
+  boolean lacksBeforeImage() {
+    return before == null && inherited == 0 && newest > 0;
+  }
+
+  /** The row as the writes so far have left it. Later ones are patches once these are ordered. */
+  void inherit(@Nullable RowImage row) {
+    repack(UnaryOperator.identity());
+    before = pack(row);
+    inherited = newest;
+    count();
   }
 
   /** Keeps the increments of the writes after this change log row from now on. */
@@ -353,7 +370,10 @@ final class KeyHistory {
   @Nullable RowImage at(long maxSeq) {
     List<Sent> sent = versions();
     int last = lastIndex(sent, maxSeq);
-    return unpack(last < 0 ? before : sent.get(last).image());
+    if (last >= 0 && (inherited == 0 || sent.get(last).upTo() > 0)) {
+      return unpack(sent.get(last).image());
+    }
+    return maxSeq < inherited ? null : unpack(before);
   }
 
   boolean hasForgottenAfter(long maxSeq) {
@@ -370,7 +390,8 @@ final class KeyHistory {
     List<Sent> sent = versions();
     if (upTo > after
         && sent.stream().anyMatch(version -> version.upTo() == 0 && version.maxSeq() > after)) {
-      return null; // it stands for any change sets up to there
+      // It stands for any change sets up to there.
+      return after < inherited && sent.stream().allMatch(it -> it.upTo() == 0 || it.maxSeq() > upTo) ? at(upTo) : null;
     }
     RowImage result = row;
     int first = lastIndex(sent, after) + 1;
@@ -461,6 +482,7 @@ final class KeyHistory {
 
   /** The row in the file is no longer based on such a version alone. */
   void rebased(long applied) {
+    before = inherited > 0 ? null : before;
     replace(version -> isWholeAfter(version, applied) ? version.unknown() : version);
   }
 

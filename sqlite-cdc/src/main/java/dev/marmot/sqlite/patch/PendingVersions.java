@@ -59,6 +59,9 @@ final class PendingVersions {
      */
     boolean precedes(long seq, TrackedTable table) throws SQLException;
 
+    /** Whether the snapshot has the earlier of two rows of the log, and precedes the later. */
+    boolean liesBetween(long earlier, long later, TrackedTable table) throws SQLException;
+
     /** The row, or the given tombstone; null if it is not known. */
     @Nullable RowImage find(TrackedTable table, RowImage key) throws SQLException;
   }
@@ -174,6 +177,9 @@ final class PendingVersions {
     if (history != null) {
       keys.moveToEnd(history);
       bytes -= history.bytes();
+      if (followsInherited(history, write, source)) {
+        history.inherit(source.find(write.table(), key));
+      }
     } else if (bytes < mostBytes) {
       history = begin(key, write, source);
       keys.add(history);
@@ -192,6 +198,16 @@ final class PendingVersions {
           added != null && added.seq() == write.seq() && bytes < mostBytes ? added : null);
     }
     bytes += history.bytes();
+  }
+
+  /** Whether it is the application's first write after those that were pending at the start. */
+  private boolean followsInherited(KeyHistory history, Write write, Source source)
+      throws SQLException {
+    return captured == Long.MAX_VALUE
+        && history.lacksBeforeImage()
+        && bytes < mostBytes
+        && (write.effect() == ChangeLog.Effect.WRITTEN || write.effect() == ChangeLog.Effect.DELETED)
+        && source.liesBetween(history.newest(), write.seq(), write.table());
   }
 
   private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {

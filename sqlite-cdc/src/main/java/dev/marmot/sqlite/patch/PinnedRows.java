@@ -90,6 +90,13 @@ final class PinnedRows implements PendingVersions.Source {
         && pinned(table) != null;
   }
 
+  @Override
+  public boolean liesBetween(long earlier, long later, TrackedTable table) throws SQLException {
+    return earlier <= newestSeq
+        && precedes(later, table)
+        && options.keeps(MergeRule.ROWS_AT_START_ARE_BEFORE_IMAGES);
+  }
+
   /** The table as the snapshot declares it. */
   @SuppressWarnings("ReferenceEquality")
   private @Nullable TrackedTable pinned(TrackedTable table) throws SQLException {
