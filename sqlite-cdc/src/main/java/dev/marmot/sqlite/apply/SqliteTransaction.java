@@ -113,9 +113,6 @@ public final class SqliteTransaction implements ApplyTransaction {
     if (!images.isEmpty()) {
       side.merging().foreignWrite();
     }
-    if (side.migration().isPresent()) {
-      return;
-    }
     images.forEach(image -> expected.merge(image.table(), 1, Integer::sum));
     int worthwhile = MANY_ROWS + ROWS_PER_TABLE * side.tables().schema().tables().size();
     open.run(

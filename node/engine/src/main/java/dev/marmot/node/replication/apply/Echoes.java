@@ -121,8 +121,8 @@ final class Echoes {
             entry ->
                 entry.actions().size() == 1
                     && entry.actions().get(0) instanceof Action.ApplyParts large
-                    && acceptsPart(large.first(), window)
-                    && !window.hasUnseen(large.first()));
+                    && acceptsPart(large.summary(), window)
+                    && !window.hasUnseen(large.summary()));
   }
 
   /**

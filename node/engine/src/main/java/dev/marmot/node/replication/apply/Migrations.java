@@ -46,8 +46,8 @@ final class Migrations {
     List<Migration> found = new ArrayList<>();
     for (Plan.Entry entry : plan.entries()) {
       for (Action action : entry.actions()) {
-        if (action instanceof Action.Apply apply) {
-          ChangeSet changes = apply.changes();
+        ChangeSet changes = action.written().orElse(null);
+        if (changes != null) {
           note(changes, entry.index());
           List<TableChecksum> sums =
               changes.checksums().stream().filter(sum -> counts(sum, changes, window)).toList();

@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -95,14 +94,7 @@ public final class MirrorApplier {
   /** The change sets of an entry are of one origin. */
   private static Optional<ChangeSet> newest(Plan.Entry entry) {
     return entry.actions().stream()
-        .<ChangeSet>mapMulti(
-            (action, changes) -> {
-              if (action instanceof Action.Apply apply) {
-                changes.accept(apply.changes());
-              } else if (action instanceof Action.ApplyParts large) {
-                changes.accept(large.first());
-              }
-            })
+        .flatMap(action -> action.written().stream())
         .reduce((older, newer) -> newer);
   }
 

@@ -4,6 +4,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.WriterTerm;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -59,6 +60,14 @@ public record Plan(List<Entry> entries) {
       return this instanceof Apply apply ? apply.changes().rows().size() : 0;
     }
 
+    /** Its change set, or the summary of its parts; empty if it writes no rows. */
+    default Optional<ChangeSet> written() {
+      if (this instanceof ApplyParts large) {
+        return Optional.of(large.summary());
+      }
+      return this instanceof Apply apply ? Optional.of(apply.changes()) : Optional.empty();
+    }
+
     /** Whether no other entry is applied in the same transaction. */
     default boolean standsAlone() {
       return this instanceof Fire
@@ -74,10 +83,10 @@ public record Plan(List<Entry> entries) {
     /**
      * Applies a large transaction.
      *
-     * @param first its first part, without rows
+     * @param summary its first part without rows, but with the schema changes and checksums of all
      * @param parts each is read from the logs when it is asked for
      */
-    record ApplyParts(ChangeSet first, List<Supplier<ChangeSet>> parts) implements Action {
+    record ApplyParts(ChangeSet summary, List<Supplier<ChangeSet>> parts) implements Action {
       public ApplyParts {
         parts = List.copyOf(parts);
       }

@@ -180,6 +180,7 @@ public final class Planner {
   private Optional<List<Action>> actions(OrderState order, long index, OrderLogEntry entry) {
     List<Action> actions = new ArrayList<>();
     List<Record> parts = new ArrayList<>();
+    List<SchemaPart> schema = new ArrayList<>();
     boolean large = EntryBuilder.hasParts(entry);
     for (OrderItem item : entry.getItemsList()) {
       if (item.hasTerm()) {
@@ -212,9 +213,11 @@ public final class Planner {
         continue;
       }
       if (large) {
-        if (!hasChunks(id, record)) {
+        Optional<List<SchemaPart>> ofPart = schemaOfPart(index, id, record);
+        if (ofPart.isEmpty()) {
           return Optional.empty();
         }
+        schema.addAll(ofPart.get());
         parts.add(record);
       } else {
         Optional<Load> load = outlining ? outline(id, record) : load(index, id, record);
@@ -229,7 +232,7 @@ public final class Planner {
       }
       order.accept(id, record.getMaxSeq(), record.getFile());
     }
-    return Optional.of(parts.isEmpty() ? actions : List.of(applyParts(index, parts)));
+    return Optional.of(parts.isEmpty() ? actions : List.of(applyParts(index, parts, schema)));
   }
 
   private static List<Action> beginTerm(OrderState order, OrderItem item) {
@@ -244,10 +247,24 @@ public final class Planner {
     return actions;
   }
 
-  private Action applyParts(long index, List<Record> parts) {
-    Record first = parts.get(0);
+  /** Empty while a chunk of the part is missing. */
+  private Optional<List<SchemaPart>> schemaOfPart(long index, ChangeSetId id, Record part) {
+    if (!hasChunks(id, part)) {
+      return Optional.empty();
+    }
+    return part.getSchemaChunks() == 0
+        ? Optional.of(part.getSchemaList())
+        : load(index, id, part).map(Load::schema);
+  }
+
+  private Action applyParts(long index, List<Record> parts, List<SchemaPart> schema) {
+    Record summary =
+        parts.get(0).toBuilder()
+            .clearChecksums()
+            .addAllChecksums(parts.get(parts.size() - 1).getChecksumsList())
+            .build();
     return new Action.ApplyParts(
-        changeSet(ChangeSetId.of(first.getId()), first, new Load(List.of(), List.of())),
+        changeSet(ChangeSetId.of(summary.getId()), summary, new Load(schema, List.of())),
         parts.stream().<Supplier<ChangeSet>>map(record -> () -> loadPart(index, record)).toList());
   }
 

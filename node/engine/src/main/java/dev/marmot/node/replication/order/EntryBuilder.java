@@ -71,7 +71,7 @@ public final class EntryBuilder {
         && items.stream().mapToInt(OrderItem::getSerializedSize).sum() < MOST_BYTES;
   }
 
-  /** Whether it needs an entry of its own: a fence, a schema change, or a checksum. */
+  /** Whether no other transaction may share its entry: it has a fence, schema or checksum. */
   public static boolean standsAlone(Record record) {
     return record.hasFence()
         || record.getSchemaCount() > 0
@@ -84,6 +84,6 @@ public final class EntryBuilder {
     return entry.getItemsCount() > 0
         && entry.getItems(0).getRecord().getJoined()
         && entry.getItemsList().stream()
-            .allMatch(item -> item.hasRecord() && !standsAlone(item.getRecord()));
+            .allMatch(item -> item.hasRecord() && !item.getRecord().hasFence());
   }
 }

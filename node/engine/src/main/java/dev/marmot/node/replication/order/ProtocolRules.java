@@ -192,6 +192,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     INSERTS_ARE_REMEMBERED,
     /** The records of all parts of a large transaction are proposed in one entry. */
     PARTS_SHARE_AN_ENTRY,
+    /** So is the record of a first part that changes the schema. */
+    SCHEMA_JOINS_ITS_PARTS,
     /** The origin captures again only when it has applied that entry. */
     CAPTURE_AFTER_PARTS,
     /** The oldest transactions of a backlog travel alone only if no later one has their keys. */

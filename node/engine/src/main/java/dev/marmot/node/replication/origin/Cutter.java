@@ -23,6 +23,9 @@ import java.util.function.IntSupplier;
 
 /** Cuts what was captured into chunks and writes its record. Immutable. */
 public final class Cutter {
+  /** A part's record shares its entry with thousands, so a larger schema travels in chunks. */
+  private static final int MOST_PART_SCHEMA_BYTES = 16 << 10;
+
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
@@ -63,7 +66,7 @@ public final class Cutter {
             id,
             captured,
             Record.newBuilder().setContinued(continued),
-            inlineLimit,
+            new Room(inlineLimit, rules.chunkBytes() - inlineLimit),
             rows -> outline.addAll(ChangeSetCodec.outlines(rows)));
     if (captured.schema().isEmpty()) {
       outlines.add(f.record(), outline);
@@ -77,7 +80,7 @@ public final class Cutter {
         id,
         captured,
         Record.newBuilder().setContinued(continued).setJoined(!captured.complete()),
-        0,
+        new Room(0, MOST_PART_SCHEMA_BYTES),
         rows -> {});
   }
 
@@ -85,15 +88,14 @@ public final class Cutter {
       ChangeSetId id,
       CapturedChanges captured,
       Record.Builder record,
-      int inlineBelow,
+      Room room,
       Consumer<List<RowImage>> sliced) {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
     List<Piece> pieces = new ArrayList<>();
     Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
-    if (!captured.schema().isEmpty()
-        && schema.getSerializedSize() + inlineBelow > rules.chunkBytes()) {
+    if (!captured.schema().isEmpty() && schema.getSerializedSize() > room.schemaBytes()) {
       addPieces(pieces, schema.toByteString(), 1);
     }
     int schemaChunks = pieces.size();
@@ -103,7 +105,7 @@ public final class Cutter {
     boolean inline =
         pieces.size() == 1
             && pieces.size() > schemaChunks
-            && pieces.get(0).bytes().size() < inlineBelow;
+            && pieces.get(0).bytes().size() < room.rowBytes();
     record
         .setId(id.toWire())
         .setChecksum(Checksum.of(pieces.stream().map(Piece::bytes).toList()))
@@ -161,6 +163,9 @@ public final class Cutter {
             .build();
     return new InFlight(id, record, 0, 0);
   }
+
+  /** What a record may hold itself, in place of chunks. */
+  private record Room(int rowBytes, int schemaBytes) {}
 
   private record Piece(ByteString bytes, boolean continues, int shard) {}
 }

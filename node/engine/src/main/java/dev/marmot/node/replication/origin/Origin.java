@@ -261,7 +261,7 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
-    if (flight.awaitsParts() && standsAlone(captured.get())) {
+    if (flight.awaitsParts() && needsNewEntry(captured.get())) {
       flight.endParts();
       return false; // it is captured again behind them
     }
@@ -303,8 +303,7 @@ public final class Origin {
             || (joins()
                 && !standby
                 && !changes.complete()
-                && changes.schema().isEmpty()
-                && changes.checksums().isEmpty());
+                && (changes.schema().isEmpty() || rules.keep(Rule.SCHEMA_JOINS_ITS_PARTS)));
     InFlight next =
         joined
             ? cutter.part(nextId(), changes, part)
@@ -325,16 +324,17 @@ public final class Origin {
     gatherUntil = now + options.gatherMillis(taken.rows().size(), taken.complete());
   }
 
-  /** Whether parts share an entry now. Those of a primary's migration do not. */
+  /** Whether parts share an entry now. A primary's do not once their entry has ended early. */
   private boolean joins() {
     return options.whole()
         && options.allowed().test(WireFeature.WHOLE_TRANSACTIONS)
         && (flight.awaitsParts() || !continuing);
   }
 
-  /** Whether it needs an entry of its own. */
-  private boolean standsAlone(CapturedChanges captured) {
-    return !captured.checksums().isEmpty() || captured.schema().stream().anyMatch(this::isUnsent);
+  /** An entry's schema changes precede all its rows, so only its first part can bring one. */
+  private boolean needsNewEntry(CapturedChanges captured) {
+    return captured.schema().stream()
+        .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
   }
 
   /** A new cluster needs a moment to learn that all its members know key blocks. */

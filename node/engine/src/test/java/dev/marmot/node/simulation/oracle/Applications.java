@@ -111,7 +111,6 @@ public final class Applications implements AutoCloseable {
     Workload workload = active.get(random.nextInt(active.size()));
     if (workload == Workload.VACUUM && random.nextInt(4) == 0) {
       file(node).execute("VACUUM");
-      round.vacuumed.add(node);
       log.note("n" + node + " runs VACUUM");
       log.count("workload: " + workload, 1);
     }

@@ -37,10 +37,6 @@ public record Commit(
     return actions.contains(Action.INSERT) || actions.contains(Action.BULK_INSERT);
   }
 
-  boolean changesSchema() {
-    return actions.contains(Action.CHANGE_SCHEMA) || actions.contains(Action.REBUILD);
-  }
-
   String journalEntry() {
     return "INSERT INTO journal VALUES('" + token + "')";
   }

@@ -27,21 +27,6 @@ public enum KnownFault {
     }
   },
 
-  /** A large transaction arrives in parts if its node has an unsent schema change, of any table. */
-  SCHEMA_CHANGE_SPLITS_LARGE_TRANSACTION {
-    @Override
-    boolean explains(Finding finding, Round round) {
-      return finding.is(Kind.TORN_TRANSACTION, Kind.WRONG_VALUE, Kind.EXTRA_ROW)
-          && finding.table().equals("big")
-          && round.wasTorn("big", "")
-          && round.commits.stream()
-              .anyMatch(
-                  it ->
-                      it.workload() == Workload.LARGE_TRANSACTIONS
-                          && round.changedSchema(it.node()));
-    }
-  },
-
   /**
    * Until its triggers are back, a rebuilt table takes other nodes' keys, and gives the key of a
    * deleted row to a new one. Concurrent writes of the deleted row then reach the new one.

@@ -41,7 +41,6 @@ public final class Round {
   final Set<String> written = new HashSet<>();
 
   final Set<WholeUpdate> wholeUpdates = new LinkedHashSet<>();
-  final Set<Integer> vacuumed = new HashSet<>();
   final Set<Finding> seenByReaders = new LinkedHashSet<>();
 
   private final Set<Commit> confirmed = new HashSet<>();
@@ -124,20 +123,6 @@ public final class Round {
 
   boolean mayVanish(Commit commit) {
     return !confirmed.contains(commit) && onLostDisk.contains(commit);
-  }
-
-  /** Whether the node has run a schema statement or VACUUM. */
-  boolean changedSchema(int node) {
-    return vacuumed.contains(node) || of(node).anyMatch(Commit::changesSchema);
-  }
-
-  /** Whether a reader has seen a part of the statement that inserted the row. */
-  boolean wasTorn(String table, String row) {
-    return seenByReaders.stream()
-        .anyMatch(
-            it ->
-                it.table().equals(table)
-                    && (it.row().isEmpty() || it.row().equals(Commit.batch(row))));
   }
 
   boolean hasPrimary() {

@@ -68,6 +68,23 @@ final class WholeTransactionsTest {
   }
 
   @ParameterizedTest
+  @MethodSource("migrations")
+  void largeMigration_arrivesWhole(String statements) throws Exception {
+    migrate(statements, Set.of());
+  }
+
+  static List<String> migrations() {
+    return List.of(
+        "UPDATE t1 SET round=1; CREATE INDEX other ON t2(note)",
+        "ALTER TABLE t1 ADD COLUMN twice; UPDATE t1 SET twice=2*id",
+        // Its last part has a checksum.
+        "CREATE TABLE n(id INTEGER PRIMARY KEY, round INT, u INT UNIQUE);"
+            + " INSERT INTO n SELECT id, round+1, u FROM t1; DROP TABLE t1; ALTER TABLE n RENAME TO t1",
+        // Its schema travels in chunks.
+        "UPDATE t1 SET round=1; CREATE VIEW long AS SELECT '" + "x".repeat(20_000) + "'");
+  }
+
+  @ParameterizedTest
   @MethodSource("dev.marmot.node.replication.order.ProtocolRules$Rule#ofLargeTransactions")
   void rule_leftOut_isFound(Rule rule) {
     Throwable thrown =
@@ -75,6 +92,7 @@ final class WholeTransactionsTest {
             () -> {
               switch (rule) {
                 case OVERFLOW_FORGETS_WRITERS -> overflow(Set.of(rule));
+                case SCHEMA_JOINS_ITS_PARTS -> migrate(migrations().get(0), Set.of(rule));
                 case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
                 case PREFIX_IS_UNTOUCHED, NO_PREFIX_AFTER_PART -> backlogs(Set.of(rule));
                 default -> schedule(1, Set.of(rule));
@@ -150,6 +168,27 @@ final class WholeTransactionsTest {
       assertThat(shown).as("seed %d", seed).isSubsetOf(states).contains(states.get(transactions));
       assertThat(cluster.nodes.get(1).conflicts()).isEmpty();
       return shown.size();
+    }
+  }
+
+  private void migrate(String statements, Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(1, ROWS, leftOut)) {
+      List<String> before = cluster.plain.content();
+      cluster.write(1, statements.split("; ", -1));
+      List<String> after = cluster.plain.content();
+      cluster.order(1);
+      cluster.nodes.get(1).deliver(Integer.MAX_VALUE);
+      while (cluster.nodes.get(1).applier().step(1)) {
+        assertThat(cluster.files.get(1).content()).isIn(before, after);
+      }
+      cluster.rest();
+      cluster.write(2, "UPDATE t1 SET round=-1 WHERE id=1"); // its triggers are back
+      cluster.rest();
+
+      for (MigratingNode node : cluster.nodes) {
+        assertThat(cluster.files.get(node.id - 1).content()).isEqualTo(cluster.plain.content());
+        assertThat(node.conflicts()).isEmpty();
+      }
     }
   }
 
