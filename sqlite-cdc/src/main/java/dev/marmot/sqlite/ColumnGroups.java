@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -117,6 +118,25 @@ public record ColumnGroups(
     List<SqliteValue> values = new ArrayList<>(row.values());
     around(columns).forEach(group -> copy(group, RowPatches.valuesFor(earlier, row), values));
     return row.plain().with(values);
+  }
+
+  /** A valid row with each group and counter of another version that leaves it valid. */
+  public RowImage validPart(RowImage wanted, RowImage valid, Predicate<RowImage> refused) {
+    if (!refused.test(wanted)) {
+      return wanted;
+    }
+    RowImage row = valid.plain();
+    for (List<Integer> group : around(IntStream.range(0, row.values().size()).boxed().toList())) {
+      RowImage next = revert(row, wanted, group);
+      if (!next.sameContent(row) && !refused.test(next)) {
+        row = next;
+      }
+    }
+    return row;
+  }
+
+  public boolean haveEqualCounters(RowImage one, RowImage other) {
+    return !differ(counters, one.values(), other.values());
   }
 
   /**

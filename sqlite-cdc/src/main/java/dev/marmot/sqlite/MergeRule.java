@@ -201,6 +201,14 @@ public enum MergeRule {
   VIOLATING_RESENDS_YIELD,
   /** An update that violates a new constraint would delete its row, or revive a deleted one. */
   VIOLATING_UPDATES_ARE_UNDONE,
+  /** A row would violate a CHECK that its writer did not know, or be removed for its types. */
+  NEW_CHECKS_HOLD,
+  /** The same where its node sends it only after it has applied that CHECK. */
+  UNSENT_ROWS_MEET_NEW_CHECKS,
+  /** A duplicate that arrives under a pending key would stay rejected on every node. */
+  PENDING_ROWS_UNDO_REFUSED_VALUES,
+  /** The other columns of an update that violates a new constraint would be lost with it. */
+  VALID_COLUMNS_STAY,
   /** A delete that the operator has kept would yield to any update, and without an entry. */
   KEPT_DELETES_COUNT,
   /** Without before-images, each node would wait for the others to undo its own row. */

@@ -41,8 +41,11 @@ public interface MergeTarget {
   /** Whether all members know repairs; for those that no change set causes. */
   boolean repairsYield();
 
-  /** Whether the image is known to violate a CHECK of its table. */
+  /** Whether the image is known to violate a CHECK, NOT NULL or STRICT type of its table. */
   boolean violatesCheck(ReplicaRow row);
+
+  /** Whether the row's table has a declaration that an origin at this position did not know. */
+  boolean isAlteredAfter(ReplicaRow row, int origin, long position);
 
   /** Runs renumberings that every node also makes in the ordered rows. */
   void evict(Runnable moves);

@@ -68,11 +68,18 @@ public final class RowPatches {
   /** A row as the image of a conflict entry, which names the columns that another version lacks. */
   public static RowImage losing(RowImage row, RowImage kept) {
     List<Edit.Former> lost =
-        IntStream.range(0, row.values().size())
-            .filter(column -> !row.values().get(column).equals(kept.values().get(column)))
-            .mapToObj(column -> new Edit.Former(column, SqliteValue.Null.NULL, false))
+        differing(row, kept).stream()
+            .map(column -> new Edit.Former(column, SqliteValue.Null.NULL, false))
             .toList();
     return row.plain().edited(new Edit(Edit.Kind.PATCH, lost), false);
+  }
+
+  /** The columns in which two versions of one shape differ. */
+  public static List<Integer> differing(RowImage one, RowImage other) {
+    return IntStream.range(0, one.values().size())
+        .filter(column -> !one.values().get(column).equals(other.values().get(column)))
+        .boxed()
+        .toList();
   }
 
   /** A row's values in the columns of another image, which supplies those that the row lacks. */

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
@@ -17,12 +18,16 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Decides at the end of a schema change about the rows that its author had not seen and that the
@@ -58,9 +63,8 @@ final class ConcurrentRows {
   void dropUnseen(List<RowImage> rows) {
     for (RowImage image : rows) {
       ReplicaRow row = tx.row(image);
-      // The author refuses a duplicate, and resends the version that it has.
-      boolean awaitsAuthor = undoing(row).isPresent() && !colliders(row).isEmpty();
-      if (row.held().filter(Held::waiting).isPresent() && !awaitsAuthor) {
+      Optional<ReplicaRow> waiting = row.held().filter(Held::waiting).map(it -> tx.row(it.image()));
+      if (waiting.isPresent() && !keep(waiting.get())) {
         lost(image);
         undoing(row).ifPresent(it -> it.notUndone(dropped(image)));
         row.unhold();
@@ -69,8 +73,25 @@ final class ConcurrentRows {
     }
   }
 
+  /** In a table that merges, the row waits for a repair of itself or of its duplicate. */
+  private boolean keep(ReplicaRow row) {
+    Optional<MergeTarget> target = undoing(row);
+    if (target.isEmpty() || target.get().violatesCheck(row)) {
+      return target.isPresent();
+    }
+    if (!colliders(row).isEmpty()) {
+      row.hold(change.origin(), Held.CONTESTED);
+      return true;
+    }
+    boolean stored = store(row.image(), collider -> false);
+    if (stored) {
+      row.unhold();
+    }
+    return stored;
+  }
+
   /** Stores this node's rows again; the author's rows are in the tables or hidden by them. */
-  void restoreLocal() {
+  void restoreLocal() throws SQLException {
     restoreAll(
         new Versions(
             ReplicaRow::hidden,
@@ -93,7 +114,7 @@ final class ConcurrentRows {
    * @param snapshot finds the snapshot's version of a row
    */
   void restoreLocal(Function<ReplicaRow, Optional<RowImage>> snapshot) throws SQLException {
-    for (RowImage key : pendingInWidenedTables()) {
+    for (RowImage key : pendingIn(migration.backfill()::widens)) {
       snapshot.apply(tx.row(key)).ifPresent(image -> tx.row(image).backfill());
     }
     restoreAll(
@@ -105,13 +126,15 @@ final class ConcurrentRows {
                     && snapshot.apply(collider).filter(collider.image()::sameContent).isEmpty()));
   }
 
-  private List<RowImage> pendingInWidenedTables() throws SQLException {
+  private List<RowImage> pendingIn(LongPredicate tables) throws SQLException {
     List<RowImage> keys = new ArrayList<>();
+    Map<Long, Boolean> chosen = new HashMap<>();
     side.pending()
         .forEach(
             (id, canonical, seq) -> {
               TableWriter table = side.tables().withId(id);
-              if (table != null && migration.backfill().widens(table.schema().identity())) {
+              if (table != null
+                  && chosen.computeIfAbsent(table.schema().identity(), tables::test)) {
                 List<SqliteValue> key =
                     side.changeLog().keyAt(seq, RowReader.keyArity(table.schema()));
                 keys.add(
@@ -127,7 +150,7 @@ final class ConcurrentRows {
     return keys;
   }
 
-  private void restoreAll(Versions versions) {
+  private void restoreAll(Versions versions) throws SQLException {
     for (LocalRow local : migration.setAside()) {
       ReplicaRow row = tx.row(local.image());
       if (migration.overridden().contains(row.image().keyHash())) {
@@ -136,6 +159,38 @@ final class ConcurrentRows {
         restore(local, versions);
       }
     }
+    for (RowImage key : pendingIn(migration::changesChecks)) {
+      check(tx.row(key), versions);
+    }
+  }
+
+  /**
+   * The conversion evaluates no CHECK. What this node cannot undo travels as a concurrent write,
+   * which the other nodes check.
+   */
+  private void check(ReplicaRow row, Versions versions) {
+    Optional<RowImage> invalid =
+        undoing(row)
+            .filter(it -> it.keeps(MergeRule.UNSENT_ROWS_MEET_NEW_CHECKS))
+            .flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
+    Optional<RowImage> part = invalid.flatMap(local -> validPart(local, versions));
+    if (part.isPresent() && store(part.get(), versions.outdated())) {
+      logUndone(invalid.orElseThrow(), part.get());
+      row.send();
+    } else if (invalid.isPresent() && !isOrderedInvalid(row, versions)) {
+      row.unhide();
+      row.skip();
+    }
+  }
+
+  /** The author repairs such a row, and this node's writes merge with that. */
+  private boolean isOrderedInvalid(ReplicaRow row, Versions versions) {
+    return versions
+        .ordered()
+        .apply(row)
+        .map(tx::row)
+        .filter(tx.merging().orElseThrow()::violatesCheck)
+        .isPresent();
   }
 
   private void restore(LocalRow local, Versions versions) {
@@ -155,8 +210,7 @@ final class ConcurrentRows {
       logIfDifferent(local, authors);
       row.hold(change.origin(), Held.WAITING);
     } else {
-      lost(local.written());
-      undo(row, versions);
+      undo(new LocalRow(filled, local.written()), versions);
       repairs.ifPresent(RowRepairs::send);
     }
   }
@@ -171,29 +225,89 @@ final class ConcurrentRows {
                     && it.keeps(MergeRule.VIOLATING_UPDATES_ARE_UNDONE));
   }
 
-  /** Stores the ordered version of a pending row. Pending rows in its way return to theirs. */
-  private void undo(ReplicaRow row, Versions versions) {
-    Deque<RowImage> left = new ArrayDeque<>();
-    versions.ordered().apply(row).ifPresentOrElse(left::add, () -> warnUnlessNew(row));
-    Set<Long> undone = new HashSet<>(Set.of(row.image().keyHash()));
+  /** Undoes what the schema refuses of a pending row, and then of pending rows in its way. */
+  private void undo(LocalRow first, Versions versions) {
+    Deque<LocalRow> left = new ArrayDeque<>(List.of(first));
+    Set<Long> undone = new HashSet<>(Set.of(first.image().keyHash()));
     while (!left.isEmpty()) {
-      ReplicaRow ordered = tx.row(left.remove());
+      LocalRow local = left.remove();
+      ReplicaRow row = tx.row(local.image());
+      Optional<RowImage> part = validPart(local.image(), versions);
+      Optional<RowImage> kept = part.or(() -> versions.ordered().apply(row));
       for (ReplicaRow collider :
-          undoing(row).isEmpty() ? List.<ReplicaRow>of() : colliders(ordered)) {
-        Optional<RowImage> version =
-            collider.pending().isEmpty() ? Optional.empty() : versions.ordered().apply(collider);
-        if (version.isPresent() && undone.add(collider.image().keyHash())) {
-          lost(collider.image());
+          kept.filter(it -> undoing(row).isPresent())
+              .map(it -> colliders(tx.row(it)))
+              .orElse(List.of())) {
+        if (collider.pending().isPresent()
+            && versions.ordered().apply(collider).isPresent()
+            && undone.add(collider.image().keyHash())) {
           collider.delete();
           collider.send();
-          left.add(version.get());
+          left.add(new LocalRow(collider.image(), collider.image()));
         }
       }
-      if (store(ordered.image(), versions.outdated())) {
-        undoing(row).ifPresent(target -> baseOn(ordered, target));
+      if (kept.isEmpty() || !store(kept.get(), versions.outdated())) {
+        lost(local.written());
+        warnUnlessNew(row);
+      } else if (part.isPresent()) {
+        logUndone(local.image(), part.get());
       } else {
-        warnUnlessNew(ordered);
+        lost(local.written());
+        undoing(row).ifPresent(target -> baseOn(tx.row(kept.get()), target));
       }
+    }
+  }
+
+  /**
+   * The local row with the refused column groups of the ordered row. Where that is a duplicate,
+   * too, they may return to the values on which the local row is based.
+   */
+  private Optional<RowImage> validPart(RowImage local, Versions versions) {
+    ReplicaRow row = tx.row(local);
+    MergeTarget target =
+        undoing(row)
+            .filter(it -> it.keeps(MergeRule.VALID_COLUMNS_STAY) && !it.mayInsert(row, true))
+            .orElse(null);
+    Optional<RowImage> ordered = versions.ordered().apply(row).filter(it -> !it.tombstone());
+    if (target == null || local.tombstone() || ordered.isEmpty()) {
+      return Optional.empty();
+    }
+    List<RowImage> parts =
+        Stream.concat(ordered.stream(), target.seen(row).filter(it -> !it.tombstone()).stream())
+            .flatMap(it -> validPart(local, tx.row(it).image(), target, versions).stream())
+            .toList();
+    return parts.stream()
+        .filter(it -> hasRoom(it, versions))
+        .findFirst()
+        .or(parts.stream()::findFirst);
+  }
+
+  private Optional<RowImage> validPart(
+      RowImage local, RowImage earlier, MergeTarget target, Versions versions) {
+    return target
+        .groups(tx.row(local))
+        .flatMap(
+            groups -> {
+              Predicate<RowImage> refused =
+                  it ->
+                      target.violatesCheck(tx.row(it))
+                          || (groups.diff(earlier.values(), it.values()).claims()
+                              && !hasRoom(it, versions));
+              // Other nodes may undo an increment in flight, and it must be subtracted only once.
+              return Optional.of(groups.validPart(local, earlier, refused))
+                  .filter(it -> !refused.test(it) && groups.haveEqualCounters(it, local));
+            });
+  }
+
+  private boolean hasRoom(RowImage row, Versions versions) {
+    return colliders(tx.row(row)).stream().allMatch(versions.outdated());
+  }
+
+  private void logUndone(RowImage local, RowImage kept) {
+    migration.filled().put(kept.keyHash(), kept);
+    if (!kept.sameContent(local)) {
+      RowImage lost = RowPatches.losing(local, kept);
+      tx.conflict(new Conflict(lost, 0, change.origin(), change.position(), Reason.UNDONE));
     }
   }
 

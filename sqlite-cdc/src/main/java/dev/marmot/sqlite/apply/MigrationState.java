@@ -4,6 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.model.UniqueRules;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,6 +43,13 @@ record MigrationState(
         new HashMap<>(),
         violating,
         new HashSet<>());
+  }
+
+  /** Whether the table may have gained a CHECK. */
+  boolean changesChecks(long table) {
+    MigratedTable was = backfill.before().tables().get(table);
+    MigratedTable is = backfill.after().tables().get(table);
+    return was != null && is != null && !is.hasChecksOf(was);
   }
 
   /** Answers once for each filled row, since later writes may replace those values. */

@@ -141,6 +141,12 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public boolean isAlteredAfter(ReplicaRow row, int origin, long position) {
+    return row instanceof TableRow stored
+        && in.side().tracker().isAlteredAfter(stored.table().schema(), origin, position);
+  }
+
+  @Override
   public boolean mayCheckDifferently(ReplicaRow row) {
     SchemaTracker<?> tracker = in.side().tracker();
     if (!(row instanceof TableRow stored) || tracker.known().isEmpty()) {

@@ -78,12 +78,12 @@ public final class SqliteMigration implements PreparedMigration {
   @CanIgnoreReturnValue
   public List<Conflict> finish() {
     Optional<ConcurrentRows> concurrent = concurrentRows();
+    SqliteTransaction transaction = begun().transaction();
     concurrent.ifPresent(
         rows -> {
           rows.dropUnseen(begun().applied().rows().unseen());
-          rows.restoreLocal();
+          transaction.run("restore the pending rows", rows::restoreLocal);
         });
-    SqliteTransaction transaction = begun().transaction();
     transaction.run(
         "check the result of a schema change",
         () -> schema.check(this::isComparable, transaction::close));

@@ -34,9 +34,11 @@ final class KnownIdentities implements AutoCloseable {
   private final Connection connection;
   private long known = UNKNOWN;
   private NewestConstraints constraints = NewestConstraints.NONE;
+  private NewestConstraints declarations = NewestConstraints.NONE;
   private @Nullable FileSchema schema;
   private FileSchema ordered = FileSchema.EMPTY;
   private Set<Long> strictAlone = Set.of();
+  private Set<Long> alteredAlone = Set.of();
   private Set<Long> convertedAlone = Set.of();
 
   KnownIdentities(Connection connection) throws SQLException {
@@ -73,8 +75,10 @@ final class KnownIdentities implements AutoCloseable {
               boolean same = Arrays.equals(row.bytes(1), row.bytes(2));
               ordered = same ? file : SchemaCodec.decode(row.bytes(2));
               strictAlone = same ? Set.of() : UniqueRules.looser(ordered, file);
+              alteredAlone = same ? Set.of() : file.alteredSince(ordered);
             });
-    constraints = NewestConstraints.read(connection);
+    constraints = NewestConstraints.read(connection, NewestConstraints.Kind.UNIQUE);
+    declarations = NewestConstraints.read(connection, NewestConstraints.Kind.DECLARATION);
     convertedAlone =
         schema == null || ordered.equals(schema)
             ? Set.of()
@@ -101,6 +105,11 @@ final class KnownIdentities implements AutoCloseable {
   /** Ids of the tables in which changes that are not ordered yet convert values. */
   Set<Long> convertedAlone() {
     return convertedAlone;
+  }
+
+  /** Whether the table has a declaration that an origin at this position did not know. */
+  boolean isAlteredAfter(long table, int origin, long position) {
+    return alteredAlone.contains(table) || declarations.isAfter(table, origin, position);
   }
 
   NewestConstraints constraints() {

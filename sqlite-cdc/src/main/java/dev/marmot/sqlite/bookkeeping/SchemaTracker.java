@@ -131,6 +131,12 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
             && identities.get().constraints().isAfter(table.identity(), origin, position));
   }
 
+  /** The same for its declaration. */
+  public boolean isAlteredAfter(TableSchema table, int origin, long position) {
+    return identities.isPresent()
+        && identities.get().isAlteredAfter(table.identity(), origin, position);
+  }
+
   /** Whether a change of this file that is not ordered yet converts values of the table. */
   public boolean convertsAlone(TableSchema table) {
     return identities.isPresent()

@@ -391,7 +391,9 @@ final class KeyHistory {
     if (upTo > after
         && sent.stream().anyMatch(version -> version.upTo() == 0 && version.maxSeq() > after)) {
       // It stands for any change sets up to there.
-      return after < inherited && sent.stream().allMatch(it -> it.upTo() == 0 || it.maxSeq() > upTo) ? at(upTo) : null;
+      return after < inherited && sent.stream().allMatch(it -> it.upTo() == 0 || it.maxSeq() > upTo)
+          ? at(upTo)
+          : null;
     }
     RowImage result = row;
     int first = lastIndex(sent, after) + 1;

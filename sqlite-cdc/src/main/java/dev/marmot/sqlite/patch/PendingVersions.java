@@ -206,7 +206,8 @@ final class PendingVersions {
     return captured == Long.MAX_VALUE
         && history.lacksBeforeImage()
         && bytes < mostBytes
-        && (write.effect() == ChangeLog.Effect.WRITTEN || write.effect() == ChangeLog.Effect.DELETED)
+        && (write.effect() == ChangeLog.Effect.WRITTEN
+            || write.effect() == ChangeLog.Effect.DELETED)
         && source.liesBetween(history.newest(), write.seq(), write.table());
   }
 

@@ -8,7 +8,9 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
@@ -32,6 +34,7 @@ public final class TableRules implements AutoCloseable {
   private final String declaration;
   private final String encoding;
   private final TrackedTable table;
+  private final List<Integer> notNull;
   private @Nullable Connection copy;
   private @Nullable CastQuery insert;
   private boolean checkable;
@@ -42,16 +45,34 @@ public final class TableRules implements AutoCloseable {
     declaration = ColumnTies.text(connection, schema);
     this.encoding = encoding;
     table = new TrackedTable(ties, encoding);
-    checkable = !ties.checked().isEmpty();
+    notNull =
+        TableText.parse(declaration).columns().stream()
+            .filter(TableText.Definition::notNull)
+            .map(column -> ties.columns().indexOf(Sql.fold(column.name())))
+            .filter(place -> place >= 0)
+            .toList();
+    checkable =
+        !ties.checked().isEmpty()
+            || SqlTokens.of(declaration).stream().anyMatch(token -> token.is("STRICT"));
   }
 
   public ColumnGroups groups(MergePolicy policy, StoreOptions options) {
     return table.groups(policy, options);
   }
 
-  /** Also false if the CHECKs need a function or collation that only the application has. */
+  /**
+   * NOT NULL and the types of a STRICT table count as CHECKs. False if these need a function or
+   * collation that only the application has.
+   */
   public boolean violatesCheck(RowImage row) throws SQLException {
-    if (!checkable || !row.shape().columns().equals(ties.table().columns())) {
+    if (!row.shape().columns().equals(ties.table().columns())
+        || row.values().size() != ties.columns().size()) {
+      return false;
+    }
+    if (notNull.stream().anyMatch(place -> row.values().get(place) == SqliteValue.Null.NULL)) {
+      return true;
+    }
+    if (!checkable) {
       return false;
     }
     List<SqliteValue> values = Stream.concat(row.key().stream(), row.values().stream()).toList();

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The replicated part of a file's schema. Tables and columns have identities, so renames, drops and
@@ -113,5 +114,13 @@ public record FileSchema(
   /** The version of a schema once it contains one more change. */
   public static long versionWith(long version, long change) {
     return NameIds.of(version + " " + change);
+  }
+
+  /** Ids of the tables that an earlier schema declares differently. */
+  public Set<Long> alteredSince(FileSchema earlier) {
+    return earlier.tables.values().stream()
+        .filter(was -> !tables.getOrDefault(was.id(), was).sql().equals(was.sql()))
+        .map(MigratedTable::id)
+        .collect(Collectors.toSet());
   }
 }

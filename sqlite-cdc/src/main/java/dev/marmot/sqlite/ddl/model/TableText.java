@@ -37,7 +37,7 @@ public record TableText(
       tokens = List.copyOf(tokens);
     }
 
-    String name() {
+    public String name() {
       return tokens.get(0).value();
     }
 
@@ -52,7 +52,7 @@ public record TableText(
     }
 
     /** Whether the column is declared NOT NULL; those in brackets are part of an expression. */
-    boolean notNull() {
+    public boolean notNull() {
       int depth = 0;
       for (int i = 1; i < tokens.size(); i++) {
         depth += tokens.get(i).symbol('(') ? 1 : tokens.get(i).symbol(')') ? -1 : 0;

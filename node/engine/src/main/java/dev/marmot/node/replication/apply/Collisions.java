@@ -97,7 +97,7 @@ final class Collisions {
     if (own && !claims && losesToClaim(row, colliders)) {
       return Outcome.DISPLACED;
     }
-    boolean outdated = !knewConstraints(row);
+    boolean outdated = row.predatesConstraint(changes.origin(), changes.base());
     if (outdated && colliders.stream().anyMatch(other -> other.pending().isEmpty())) {
       colliders.forEach(ReplicaRow::resend); // nodes that decide otherwise have displaced them
       return Outcome.REJECTED;
@@ -141,11 +141,6 @@ final class Collisions {
     return deposed;
   }
 
-  /** Whether the image's writer knew the table's UNIQUE indexes. */
-  boolean knewConstraints(ReplicaRow row) {
-    return !row.predatesConstraint(changes.origin(), changes.base());
-  }
-
   /** The same as {@link #resolve} where the first claim wins: no other row is removed. */
   Outcome contest(Step step, UniqueRepair undo) {
     ReplicaRow row = step.row();
@@ -179,7 +174,9 @@ final class Collisions {
   }
 
   private boolean losesToDeferred(Step step, UniqueRepair undo) {
-    if (step.pending() || !tx.merging().orElseThrow().keeps(MergeRule.DEFERRED_CLAIMS_COUNT)) {
+    if (step.pending()
+        || undo.waits(step.row())
+        || !tx.merging().orElseThrow().keeps(MergeRule.DEFERRED_CLAIMS_COUNT)) {
       return false;
     }
     Optional<RowImage> first =

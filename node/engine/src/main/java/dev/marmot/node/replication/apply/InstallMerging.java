@@ -179,7 +179,7 @@ final class InstallMerging {
     Repairs repairs = new Repairs(tx, target, target.repairsYield());
     ForeignKeyRepair repair = new ForeignKeyRepair(repairs, earlier, writers, cause, true);
     keys.decide(repairs, repair);
-    PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair);
+    PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair, null);
     for (Kept one : kept) {
       Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(it -> tx.row(it.content()));
       WriterEntry replacer =

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What follows from the {@link Resolver}'s decisions once the rows of a change set are written:
- * {@link UniqueRepair}, {@link KeyChanges}, {@link PendingRebase} and {@link ForeignKeyRepair}.
- * Confined to that change set.
+ * {@link CheckRepair}, {@link UniqueRepair}, {@link KeyChanges}, {@link PendingRebase} and {@link
+ * ForeignKeyRepair}. Confined to that change set.
  */
 final class MergeRules {
   private final ApplyTransaction tx;
@@ -36,6 +36,7 @@ final class MergeRules {
   private final UniqueRepair unique;
   private final PendingRebase rebase;
   private final KeyChanges keys;
+  private final CheckRepair checks;
   private final List<Resolution> resolved = new ArrayList<>();
 
   /** The patches that have told the before-image of a pending row, and so whether it was moved. */
@@ -72,7 +73,8 @@ final class MergeRules {
                 || target.hasPendingKeys()
                 || !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT));
     this.unique = new UniqueRepair(applying, window, repairs, earlier, repair);
-    this.rebase = new PendingRebase(tx, target, self, repair);
+    this.checks = new CheckRepair(applying, repairs, repair);
+    this.rebase = new PendingRebase(tx, target, self, repair, checks);
     this.keys = new KeyChanges(applying, self, window, repairs, unique, repair);
   }
 
@@ -94,6 +96,10 @@ final class MergeRules {
 
   KeyChanges keys() {
     return keys;
+  }
+
+  CheckRepair checks() {
+    return checks;
   }
 
   /** Call for each row before any is written. */
@@ -274,6 +280,7 @@ final class MergeRules {
    * @return the old rows that were removed, because a write could not be undone
    */
   List<Conflict> finish(List<RowImage> displaced) {
+    checks.run();
     keys.undo();
     unique.run();
     keys.moveChildren();

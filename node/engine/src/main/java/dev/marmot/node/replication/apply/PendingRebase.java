@@ -16,6 +16,7 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,14 @@ import org.jspecify.annotations.Nullable;
  * (docs/internals/merging.md#pending-keys). Confined to one apply transaction.
  *
  * @param repair is told what happens to rows in the file
+ * @param checks null for a snapshot
  */
-record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignKeyRepair repair) {
+record PendingRebase(
+    ApplyTransaction tx,
+    MergeTarget target,
+    int self,
+    ForeignKeyRepair repair,
+    @Nullable CheckRepair checks) {
   /** This node's own row is ordered, and the key has newer writes. */
   void afterOwn(Resolution resolved, Local local) {
     ReplicaRow row = tx.row(resolved.sent());
@@ -121,18 +128,30 @@ record PendingRebase(ApplyTransaction tx, MergeTarget target, int self, ForeignK
       return seen.with(rebased.seen());
     }
     RowImage merged = local.get().with(rebased.row());
-    boolean valid =
-        groups.get().counters().isEmpty()
-            || !target.violatesCheck(tx.row(merged))
-            || target.violatesCheck(tx.row(local.get()))
-            || !target.keeps(MergeRule.REBASE_CHECKS);
-    return valid && write(merged, local.get()) ? seen.with(rebased.seen()) : seen;
+    RowImage taken =
+        target.violatesCheck(tx.row(local.get())) || !target.keeps(MergeRule.REBASE_CHECKS)
+            ? merged
+            : groups.get().validPart(merged, local.get(), it -> isRefused(tx.row(it)));
+    if (!write(taken, local.get())) {
+      return seen;
+    }
+    // A base that has a refused value makes the next patch undo it.
+    List<Integer> behind = new ArrayList<>(RowPatches.differing(merged, taken));
+    if (checks != null && checks.undoesInPending(merged, taken)) {
+      behind.retainAll(groups.get().counters());
+    }
+    return groups.get().revert(seen.with(rebased.seen()), seen, behind);
+  }
+
+  private boolean isRefused(ReplicaRow row) {
+    return target.violatesCheck(row) || (checks != null && checks.violatesNewIndex(row));
   }
 
   /** It will have no effect when it is ordered, so it must not hide the newer row until then. */
   private boolean isOutdatedRepair(
       ReplicaRow row, ColumnGroups groups, RowImage seen, RowImage local, RowImage ordered) {
     return target.isRepair(row)
+        && !target.violatesCheck(tx.row(ordered))
         && !RowPatches.isBasedOn(
             local.edited(groups.diff(seen.values(), local.values()), false), ordered)
         && target.keeps(MergeRule.PENDING_REPAIRS_YIELD);

@@ -248,9 +248,8 @@ public final class RowRules {
       }
       ReplicaRow found = tx.row(image);
       RowState.Race race = states.race(image, found);
-      ReplicaRow row =
-          resends.withUnseenDelete(
-              resends.override(found, race, applying, covered, collisions), race, applying);
+      ReplicaRow winner = resends.override(found, race, applying, covered, collisions);
+      ReplicaRow row = resends.withUnseenDelete(winner, race, applying);
       RowState key = states.of(row, race);
       Resolver.Checks checks = states.checks(row, key);
       Resolution one = resolver.resolve(row.image(), key, checks);
@@ -259,6 +258,7 @@ public final class RowRules {
       }
       if (merging != null) {
         merging.resolved(row, one);
+        merging.checks().note(row, one, !winner.equals(found));
       }
       Effect effect = one.effect();
       if (effect != Effect.DROPPED) {

@@ -62,7 +62,7 @@ record RowWrites(
   }
 
   private boolean undoes(ReplicaRow row) {
-    return undo != null && undo.decides(row) && collisions.knewConstraints(row);
+    return undo != null && undo.decides(row);
   }
 
   /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */

@@ -96,10 +96,14 @@ final class UniqueRepair {
         && target.keeps(MergeRule.FIRST_CLAIM_WINS);
   }
 
-  /** A patch that sets the unique values which the ordered row has already is no new claim. */
+  /**
+   * A patch that sets the unique values which the ordered row has already is no new claim. Under a
+   * new index it is: the earlier writer may have made a duplicate that it never undoes.
+   */
   void merged(RowImage before, ReplicaRow after) {
     if (!before.tombstone()
         && decides(after)
+        && !after.predatesConstraint(0, applying.changes().base())
         && restorations(after.image(), Stream.of(before)).isEmpty()) {
       unmoved.add(before.keyHash());
     }

@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.db.Statements;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -14,6 +15,8 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Three nodes contend for a few UNIQUE values or parents, so that repairs meet other repairs and
@@ -26,6 +29,8 @@ final class ConstraintRacesTest {
       """
       CREATE TABLE post(id INTEGER PRIMARY KEY, title TEXT, slug TEXT UNIQUE);
       CREATE TABLE comment(id INTEGER PRIMARY KEY, post INT REFERENCES post ON DELETE CASCADE, body TEXT);
+      CREATE TABLE account(id INTEGER PRIMARY KEY, name TEXT, n INT);
+      INSERT INTO account VALUES(1, 1, 0), (2, 2, 0), (3, 3, 0);
       """;
   private static final String RESET =
       """
@@ -71,12 +76,90 @@ final class ConstraintRacesTest {
     }
   }
 
+  /** Node 1 adds the constraint at some moment. Each write also adds 1 to a counter. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "ALTER TABLE account ADD COLUMN z CHECK(name<>'best') | ALTER TABLE account DROP COLUMN z",
+        "CREATE UNIQUE INDEX by_name ON account(name) | DROP INDEX by_name"
+      })
+  void newConstraint_leavesValidFilesWithEveryRowAndIncrement(String add, String remove)
+      throws SQLException {
+    try (MergingCluster cluster = open()) {
+      for (long seed = FROM; seed < FROM + COUNT / 10; seed++) {
+        List<String> steps = new ArrayList<>(List.of("# seed " + seed));
+        long increments = migrate(cluster, seed, add, steps);
+        settle(cluster, List.of("account"), steps);
+        assertThat(
+                Shop.read(
+                    cluster.file(1),
+                    "SELECT count(*), sum(n), (SELECT * FROM pragma_integrity_check) FROM account"))
+            .as(String.join("\n", steps))
+            .containsExactly(List.of("3", String.valueOf(increments), "ok"));
+        Shop.execute(cluster.file(1), remove + "; UPDATE account SET name=id, n=0");
+        cluster.rest();
+      }
+    }
+  }
+
+  /** Returns how many increments the applications have committed. */
+  private static long migrate(MergingCluster cluster, long seed, String add, List<String> steps)
+      throws SQLException {
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    int migration = random.nextInt(8);
+    long increments = 0;
+    for (int step = 0; step < 16; step++) {
+      int node = step == migration ? 1 : 1 + random.nextInt(3);
+      if (step == migration) {
+        run(cluster, node, "UPDATE account SET name=id WHERE name='best'; " + add, steps);
+      } else if (random.nextInt(10) < 4) {
+        String name = random.nextBoolean() ? "'best'" : "name";
+        String sql = "UPDATE OR IGNORE account SET name=%s, n=n+1 WHERE id=%d";
+        run(cluster, node, sql.formatted(name, 1 + random.nextInt(3)), steps);
+        increments += Statements.number(cluster.file(node), "SELECT changes()");
+      } else {
+        replicate(cluster, node, random.nextBoolean(), steps);
+      }
+    }
+    return increments;
+  }
+
+  private static void settle(MergingCluster cluster, List<String> tables, List<String> steps)
+      throws SQLException {
+    try {
+      cluster.rest();
+      var unused = cluster.converged(tables);
+    } catch (AssertionError e) {
+      throw new AssertionError(String.join("\n", steps), e);
+    }
+  }
+
+  private static void run(MergingCluster cluster, int node, String sql, List<String> steps)
+      throws SQLException {
+    steps.add(node + " runs " + sql);
+    Shop.execute(cluster.file(node), sql);
+  }
+
+  private static void replicate(
+      MergingCluster cluster, int node, boolean sends, List<String> steps) {
+    steps.add(node + (sends ? " sends" : " applies"));
+    if (sends) {
+      cluster.order(node);
+    } else {
+      cluster.node(node).catchUp();
+    }
+  }
+
   private MergingCluster open() throws SQLException {
     return new MergingCluster(
         directory,
         SCHEMA,
         new Random(1),
-        node -> node.withWholeTransactions().withMerging("merge *", Set.of(), () -> true));
+        node ->
+            node.withWholeTransactions()
+                .withMerging("merge *; counter account.n", Set.of(), () -> true));
   }
 
   private static String claim(Random random) {
@@ -112,27 +195,16 @@ final class ConstraintRacesTest {
     List<String> steps = new ArrayList<>(List.of("# seed " + seed));
     Shop.execute(cluster.file(1), RESET);
     cluster.rest();
-    try {
-      for (int left = 8 + random.nextInt(14); left > 0; left--) {
-        int node = 1 + random.nextInt(3);
-        int choice = random.nextInt(10);
-        if (choice < 4) {
-          String sql = statements.apply(random);
-          steps.add(node + " runs " + sql);
-          Shop.execute(cluster.file(node), sql);
-        } else if (choice < 7) {
-          steps.add(node + " sends");
-          cluster.order(node);
-        } else {
-          steps.add(node + " applies");
-          cluster.node(node).catchUp();
-        }
+    for (int left = 8 + random.nextInt(14); left > 0; left--) {
+      int node = 1 + random.nextInt(3);
+      int choice = random.nextInt(10);
+      if (choice < 4) {
+        run(cluster, node, statements.apply(random), steps);
+      } else {
+        replicate(cluster, node, choice < 7, steps);
       }
-      cluster.rest();
-      var unused = cluster.converged(List.of("post", "comment"));
-    } catch (AssertionError e) {
-      throw new AssertionError(String.join("\n", steps), e);
     }
+    settle(cluster, List.of("post", "comment"), steps);
     return steps;
   }
 }
