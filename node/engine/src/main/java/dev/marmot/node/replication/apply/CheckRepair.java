@@ -99,9 +99,11 @@ final class CheckRepair {
 
   private void undo(ReplicaRow row, Violation violation) {
     ColumnGroups groups = target.groups(row).orElseThrow();
-    RowImage part = groups.validPart(violation.row(), violation.valid(), this::isInvalid);
+    RowImage part =
+        groups.validPart(
+            violation.row(), violation.valid(), it -> isInvalid(it) || collides(tx.row(it)));
     ReplicaRow kept = tx.row(part);
-    if (!kept.colliders().isEmpty()) {
+    if (collides(kept)) {
       target.notUndone(log(violation.writer(), violation.row(), Reason.DROPPED));
       return; // the same change set has given its former value to another row
     }
@@ -117,8 +119,12 @@ final class CheckRepair {
 
   /** Whether the row collides in a UNIQUE index that the change set's origin did not know. */
   boolean violatesNewIndex(ReplicaRow row) {
+    return predatesIndex(row) && collides(row);
+  }
+
+  private static boolean collides(ReplicaRow row) {
     try {
-      return predatesIndex(row) && !(row.colliders().isEmpty() && row.parkedColliders().isEmpty());
+      return !(row.colliders().isEmpty() && row.parkedColliders().isEmpty());
     } catch (RowRefusedException e) {
       return true; // the index's expression fails for it
     }
