@@ -15,7 +15,9 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -29,6 +31,9 @@ final class CheckRepair {
   private final Repairs repairs;
   private final ForeignKeyRepair references;
   private final List<Violation> violations = new ArrayList<>();
+
+  /** By table, whether the origin did not know its declaration. */
+  private final Map<String, Boolean> altered = new HashMap<>();
 
   /**
    * @param valid the row before this change set; a tombstone if it is new
@@ -51,9 +56,7 @@ final class CheckRepair {
   void note(ReplicaRow row, Resolution one, boolean wasResent) {
     RowImage result = one.result();
     ChangeSet changes = applying.changes();
-    if ((wasResent
-            || one.key().race().concurrent()
-            || target.isAlteredAfter(row, changes.origin(), changes.base()))
+    if ((wasResent || one.key().race().concurrent() || isAltered(row))
         && result != null
         && one.key().local() == null
         && one.effect() != Effect.DROPPED
@@ -63,6 +66,15 @@ final class CheckRepair {
       int writer = applying.own() ? one.key().race().writer() : changes.origin();
       validVersion(row).ifPresent(it -> violations.add(new Violation(result.plain(), it, writer)));
     }
+  }
+
+  private boolean isAltered(ReplicaRow row) {
+    Boolean known = altered.get(row.image().table());
+    if (known == null) {
+      known = target.isAlteredAfter(row, applying.changes().origin(), applying.changes().base());
+      altered.put(row.image().table(), known);
+    }
+    return known;
   }
 
   private boolean isInvalid(RowImage row) {
@@ -148,7 +160,7 @@ final class CheckRepair {
     RowImage kept = groups.revert(taken, merged, groups.counters());
     if (applying.own()
         || kept.sameContent(merged)
-        || !(predatesIndex(row) || target.isAlteredAfter(row, changes.origin(), changes.base()))
+        || !(predatesIndex(row) || isAltered(row))
         || !target.keeps(MergeRule.PENDING_ROWS_UNDO_REFUSED_VALUES)) {
       return false;
     }
