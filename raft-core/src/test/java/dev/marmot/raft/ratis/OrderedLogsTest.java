@@ -191,6 +191,13 @@ final class OrderedLogsTest {
               return true;
             });
     assertThat(cluster.leader(SHARD)).isEqualTo(id);
+    rebalance();
+  }
+
+  /** Otherwise the balancer would move leaders during the next test. */
+  private static void rebalance() {
+    cluster.node(1).rebalance().toCompletableFuture().join();
+    cluster.awaitSettled();
   }
 
   @Test
@@ -299,5 +306,6 @@ final class OrderedLogsTest {
         .hasMessageContaining("cannot set the number of shards to 0: it must be between 1 and");
     cluster.node(1).setShards(2).toCompletableFuture().join();
     assertThat(cluster.failures).isEmpty();
+    rebalance();
   }
 }
