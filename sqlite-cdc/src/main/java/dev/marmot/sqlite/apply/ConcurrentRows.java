@@ -59,8 +59,8 @@ final class ConcurrentRows {
     this.change = change;
   }
 
-  /** Rows of the order log that still wait, although the author has nothing to send for them. */
-  void dropUnseen(List<RowImage> rows) {
+  /** Keeps or logs rows of the order log that wait for something the author will not send. */
+  void resolveWaiting(List<RowImage> rows) {
     for (RowImage image : rows) {
       ReplicaRow row = tx.row(image);
       Optional<ReplicaRow> waiting = row.held().filter(Held::waiting).map(it -> tx.row(it.image()));
@@ -159,8 +159,11 @@ final class ConcurrentRows {
         restore(local, versions);
       }
     }
-    for (RowImage key : pendingIn(migration::changesChecks)) {
-      check(tx.row(key), versions);
+    Set<Long> checked = migration.tablesWithNewChecks();
+    if (!checked.isEmpty()) {
+      for (RowImage key : pendingIn(checked::contains)) {
+        check(tx.row(key), versions);
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What an apply transaction knows of the schema change that it has made. Confined to that
@@ -45,8 +46,14 @@ record MigrationState(
         new HashSet<>());
   }
 
-  /** Whether the table may have gained a CHECK. */
-  boolean changesChecks(long table) {
+  /** The identities of the tables that may have gained a CHECK. */
+  Set<Long> tablesWithNewChecks() {
+    return backfill.after().tables().keySet().stream()
+        .filter(this::changesChecks)
+        .collect(Collectors.toSet());
+  }
+
+  private boolean changesChecks(long table) {
     MigratedTable was = backfill.before().tables().get(table);
     MigratedTable is = backfill.after().tables().get(table);
     return was != null && is != null && !is.hasChecksOf(was);

@@ -81,7 +81,7 @@ public final class SqliteMigration implements PreparedMigration {
     SqliteTransaction transaction = begun().transaction();
     concurrent.ifPresent(
         rows -> {
-          rows.dropUnseen(begun().applied().rows().unseen());
+          rows.resolveWaiting(begun().applied().rows().unseen());
           transaction.run("restore the pending rows", rows::restoreLocal);
         });
     transaction.run(

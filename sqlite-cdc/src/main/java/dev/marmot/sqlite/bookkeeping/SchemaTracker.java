@@ -8,7 +8,6 @@ import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.Hooks.Installed;
 import dev.marmot.sqlite.schema.DatabaseSchema;
-import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
@@ -120,8 +119,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
    * the others yet.
    */
   public boolean strictAlone(TableSchema table) {
-    return identities.isPresent()
-        && identities.get().strictAlone().contains(NameIds.table(table.shape()));
+    return identities.isPresent() && identities.get().strictAlone().contains(table.identity());
   }
 
   /** Whether the table has a UNIQUE rule that an origin at this position did not know. */

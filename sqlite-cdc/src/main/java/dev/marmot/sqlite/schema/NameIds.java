@@ -20,7 +20,11 @@ public final class NameIds {
 
   /** Identity of the table of a shape. */
   public static long table(TableShape shape) {
-    return shape.ids().table() == 0 ? table(shape.table()) : shape.ids().table();
+    return table(shape.table(), shape.ids());
+  }
+
+  static long table(String name, TableShape.Ids ids) {
+    return ids.table() == 0 ? table(name) : ids.table();
   }
 
   /** Identity of a column that always had this name, in any case. */

@@ -258,7 +258,7 @@ public record TableSchema(
 
   /** Which table it is, whatever its name is now. */
   public long identity() {
-    return NameIds.table(shape());
+    return NameIds.table(name, ids);
   }
 
   /** The same table with what its keys mean for others, and theirs for it. */
