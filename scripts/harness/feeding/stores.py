@@ -19,6 +19,7 @@ from . import shop
 from .progress import await_sink, feed_of, position_of
 
 STORE = "_snapshots"
+BUCKET = "backups.2026"
 PASSWORD = "a password"
 SSH_TYPES = ("ed25519", "rsa")
 
@@ -30,9 +31,9 @@ def moto(home):
     os.environ.update(AWS_ACCESS_KEY_ID="checker", AWS_SECRET_ACCESS_KEY="secret")
     os.environ.pop("AWS_CA_BUNDLE", None)  # there is no TLS here, and older versions of rclone fail with it
     with Service(home, "s3", [os.path.join(installed(*pins.STORE_SERVERS), "moto_server"), "-p", str(port)], port):
-        with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/backups.2026", method="PUT")):
+        with urllib.request.urlopen(urllib.request.Request(f"http://127.0.0.1:{port}/{BUCKET}", method="PUT")):
             pass
-        yield f"s3://backups.2026/shop?endpoint=http://127.0.0.1:{port}"
+        yield f"s3://{BUCKET}/shop?endpoint=http://127.0.0.1:{port}"
 
 
 @contextlib.contextmanager

@@ -10,6 +10,7 @@ from ..node import marmot
 from ..tools import output
 from . import report
 
+PLAIN_COPY = f":s3:{stores.BUCKET}/plain"
 # Half of each row cannot be compressed.
 FILL = """CREATE TABLE t(id INTEGER PRIMARY KEY, v);
 WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT {})
@@ -39,8 +40,8 @@ def run(home, options):
                                      for file in (f"{home}/restored.db", node.db)))
         copy = ["rclone", "copyto", "--s3-env-auth", "--s3-provider=Other", "--s3-no-check-bucket",
                 f"--s3-endpoint={url.partition('=')[2]}"]
-        sent = timed(output, *copy, f"{home}/restored.db", ":s3:backups/plain")
-        fetched = timed(output, *copy, ":s3:backups/plain", f"{home}/plain") + timed(output, "sync", f"{home}/plain")
+        sent = timed(output, *copy, f"{home}/restored.db", PLAIN_COPY)
+        fetched = timed(output, *copy, PLAIN_COPY, f"{home}/plain") + timed(output, "sync", f"{home}/plain")
     size = f"{os.path.getsize(node.db) >> 20} MiB"
     report(f"{size} into the store", f"{saved:.1f} s; a plain copy {sent:.1f} s: {saved / sent:.1f} times")
     report(f"{size} and changes of each hundredth row from it",
