@@ -7,9 +7,9 @@ import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
@@ -20,30 +20,36 @@ public final class AddedAutoincrement {
   private AddedAutoincrement() {}
 
   /**
-   * The texts that have to change, by table.
+   * The new text of a table.
+   *
+   * @param place its rowid in {@code sqlite_schema}, which has no index for names
+   */
+  public record Text(long place, String table, String sql) {}
+
+  /**
+   * The texts that have to change.
    *
    * @param tables that shall have AUTOINCREMENT; all others shall be as the application declared
    *     them
    */
-  public static Map<String, String> due(Connection connection, Set<String> tables)
-      throws SQLException {
+  public static List<Text> due(Connection connection, Set<String> tables) throws SQLException {
     // A node of format 3 that copies this file would take the longer text for a migration.
     UnaryOperator<String> mark =
         ClusterSettings.load(connection).isPresent()
             ? Autoincrement::withPlainKeyName
             : Autoincrement::marked;
-    Map<String, String> texts = new TreeMap<>();
+    List<Text> texts = new ArrayList<>();
     try (Query query =
         new Query(
             connection,
-            "SELECT name,sql FROM main.sqlite_schema WHERE type='table' AND rootpage>0")) {
+            "SELECT name,sql,rowid FROM main.sqlite_schema WHERE type='table' AND rootpage>0")) {
       query.forEach(
           row -> {
             String sql = row.text(1);
             String declared = Autoincrement.unmarked(sql);
             String wanted = tables.contains(row.text(0)) ? mark.apply(declared) : declared;
             if (!wanted.equals(sql)) {
-              texts.put(row.text(0), wanted);
+              texts.add(new Text(row.number(2), row.text(0), wanted));
             }
           });
     }
@@ -52,7 +58,7 @@ public final class AddedAutoincrement {
 
   /** Writes what is {@link #due}. In a transaction, in a file that has {@code sqlite_sequence}. */
   public static void set(Connection connection, Set<String> tables) throws SQLException {
-    Map<String, String> texts = due(connection, tables);
+    List<Text> texts = due(connection, tables);
     if (texts.isEmpty()) {
       return;
     }
@@ -61,15 +67,13 @@ public final class AddedAutoincrement {
         1,
         () -> {
           try (Query text =
-                  new Query(
-                      connection,
-                      "UPDATE main.sqlite_schema SET sql=?2 WHERE type='table' AND name=?1");
+                  new Query(connection, "UPDATE main.sqlite_schema SET sql=?2 WHERE rowid=?1");
               Query forget =
                   new Query(connection, "DELETE FROM main.sqlite_sequence WHERE name=?1")) {
-            for (Map.Entry<String, String> table : texts.entrySet()) {
-              text.bind(1, table.getKey()).bind(2, table.getValue()).update();
-              if (!tables.contains(table.getKey())) {
-                forget.bind(1, table.getKey()).update();
+            for (Text one : texts) {
+              text.bind(1, one.place()).bind(2, one.sql()).update();
+              if (!tables.contains(one.table())) {
+                forget.bind(1, one.table()).update();
               }
             }
           }

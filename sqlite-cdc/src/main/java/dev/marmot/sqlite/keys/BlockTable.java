@@ -158,7 +158,9 @@ public final class BlockTable implements AutoCloseable {
         .update();
     long wanted = Math.max(block.used(), block.first() - 1);
     boolean isBeyond = counter.first() > BlockRule.LAST && !counter.isExhausted();
-    if (!isBeyond && !counter.equals(Counter.of(wanted))) {
+    if (counter.equals(Counter.NONE)) {
+      count.bind(1, block.table()).bind(2, wanted).update(); // a delete would read all counters
+    } else if (!isBeyond && !counter.equals(Counter.of(wanted))) {
       setCounter(block.table(), wanted);
     }
   }

@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,7 @@ final class Catalog {
 
   /** Names of the application's tables of all kinds, in the order of the file. */
   List<String> userTables() {
-    return List.copyOf(userTables);
+    return Collections.unmodifiableList(userTables);
   }
 
   boolean virtual(String table) {

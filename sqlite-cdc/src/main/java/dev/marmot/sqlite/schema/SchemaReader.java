@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
 
+  /** Beside those of the file's tables, with and without the AUTOINCREMENT that Marmot adds. */
   private static final int MOST_INDEPENDENT = 10_000;
 
   /** Definitions that do not depend on SQLite's version, which is so in any file. */
@@ -105,7 +106,7 @@ public final class SchemaReader {
             keepBoth.getAsBoolean(),
             catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
-    known.keySet().retainAll(catalog.userTables());
+    known.keySet().retainAll(new HashSet<>(catalog.userTables()));
     return new DatabaseSchema(
         Long.parseLong(pragma(connection, "schema_version")),
         pragma(connection, "encoding"),
@@ -159,11 +160,12 @@ public final class SchemaReader {
       throws SQLException, Refusal {
     List<Catalog.Entry> definition = catalog.definition(name);
     if (!INDEPENDENT.contains(definition)) {
-      List<VersionDependence.Dependent> found = VersionDependence.declared(connection, name);
+      List<VersionDependence.Dependent> found =
+          VersionDependence.declared(connection, name, definition);
       if (!found.isEmpty()) {
         throw new Refusal(found.get(0).refusal());
       }
-      if (INDEPENDENT.size() >= MOST_INDEPENDENT) {
+      if (INDEPENDENT.size() >= MOST_INDEPENDENT + 2 * catalog.userTables().size()) {
         INDEPENDENT.clear();
       }
       INDEPENDENT.add(definition);

@@ -57,16 +57,28 @@ public final class VersionDependence {
 
   private VersionDependence(Connection connection, String table, boolean readsRows)
       throws SQLException {
+    this(connection, table, readsRows, definition(connection, table));
+  }
+
+  private VersionDependence(
+      Connection connection, String table, boolean readsRows, List<Catalog.Entry> definition)
+      throws SQLException {
     this.connection = connection;
     this.table = table;
     this.readsRows = readsRows;
     this.declared = DeclaredColumns.read(connection, table);
-    readObjects();
+    readObjects(definition);
   }
 
   /** What the declarations of a table prove. */
   public static List<Dependent> declared(Connection connection, String table) throws SQLException {
     return new VersionDependence(connection, table, false).dependents();
+  }
+
+  /** The same without a search of {@code sqlite_schema}, which has no index. */
+  static List<Dependent> declared(
+      Connection connection, String table, List<Catalog.Entry> definition) throws SQLException {
+    return new VersionDependence(connection, table, false, definition).dependents();
   }
 
   /** The same, and what depends on the version because of the values in its rows. */
@@ -84,22 +96,26 @@ public final class VersionDependence {
         : Optional.empty();
   }
 
-  private void readObjects() throws SQLException {
+  private static List<Catalog.Entry> definition(Connection connection, String table)
+      throws SQLException {
+    List<Catalog.Entry> entries = new ArrayList<>();
     try (Query query =
         new Query(
             connection,
-            "SELECT type,name,sql FROM main.sqlite_schema WHERE tbl_name=?1 COLLATE NOCASE"
+            "SELECT name,sql FROM main.sqlite_schema WHERE tbl_name=?1 COLLATE NOCASE"
                 + " AND type IN ('table','index') AND sql IS NOT NULL")) {
-      query
-          .bind(1, table)
-          .forEach(
-              row -> {
-                if (row.text(0).equals("table")) {
-                  generated.putAll(GeneratedSql.parse(row.text(2)));
-                } else if (!Sql.isOwn(row.text(1))) {
-                  objects.put("index " + row.text(1), IndexSql.parse(row.text(2)));
-                }
-              });
+      query.bind(1, table).forEach(row -> entries.add(new Catalog.Entry(row.text(0), row.text(1))));
+    }
+    return entries;
+  }
+
+  private void readObjects(List<Catalog.Entry> definition) throws SQLException {
+    for (Catalog.Entry entry : definition) {
+      if (Sql.fold(entry.name()).equals(Sql.fold(table))) {
+        generated.putAll(GeneratedSql.parse(entry.sql()));
+      } else if (!entry.sql().isEmpty() && !Sql.isOwn(entry.name())) {
+        objects.put("index " + entry.name(), IndexSql.parse(entry.sql()));
+      }
     }
     // An index of a UNIQUE constraint has no text, so its generated columns are named instead.
     try (Query query =
