@@ -219,6 +219,10 @@ public enum MergeRule {
   RESENT_DELETES_STAY,
   /** An outdated repair would stay visible while the newer row collides with an unsent one. */
   OUTDATED_REPAIRS_ARE_WITHDRAWN,
+  /** A repair that has yielded would keep the row's next claim from being decided and logged. */
+  YIELDED_REPAIRS_HIDE_NO_CLAIM,
+  /** The row that a repair has yielded to would stay an orphan if its parent is gone by then. */
+  YIELDED_REPAIRS_ARE_CHECKED,
   /** An update would revive a row that was deleted while its table had no triggers. */
   UNSEEN_DELETES_WIN,
   /** A snapshot would silently replace an update that was made while its table had no triggers. */

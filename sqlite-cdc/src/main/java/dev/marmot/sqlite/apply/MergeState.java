@@ -272,7 +272,7 @@ public final class MergeState {
     }
   }
 
-  /** The resend in this change log row is cancelled, so its key is no longer pending. */
+  /** The resend or repair in this change log row is cancelled, so its key is no longer pending. */
   void cancelled(long keyHash, long seq) {
     if (options.keeps(MergeRule.CANCELLED_RESENDS_ARE_FORGOTTEN)) {
       cancelled.put(keyHash, seq);

@@ -424,8 +424,10 @@ final class SqliteMerging implements MergeTarget {
   public void withdrawRepair(ReplicaRow row) {
     TableRow stored = (TableRow) row;
     in.side().again().removePending(stored.key());
-    if (stored.logged().isPresent()) {
+    OptionalLong newest = stored.logged();
+    if (newest.isPresent()) {
       in.open().run("withdraw a repair", () -> cancelLogRows(stored));
+      state.cancelled(row.image().keyHash(), newest.getAsLong());
       row.settle();
     }
     state.lost().add(row.image().keyHash());

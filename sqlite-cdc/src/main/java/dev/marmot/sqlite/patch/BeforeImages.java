@@ -240,7 +240,7 @@ public final class BeforeImages {
    *
    * @param lost keys whose pending writes it has discarded
    * @param rebased pending keys into whose rows it has merged; a capture may have run meanwhile
-   * @param cancelled keys whose resends it has cancelled, with their change log rows
+   * @param cancelled keys whose resends or repairs it has cancelled, with their change log rows
    * @param renumbered in the order in which it has done so
    * @param invalidates whether it has changed any pending rows or their keys in other ways
    */

@@ -207,6 +207,13 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** The ordered row replaces a repair. This node may have deleted its parent or seen that done. */
+  void yieldedTo(RowImage row) {
+    if (checks.any() && target.keeps(MergeRule.YIELDED_REPAIRS_ARE_CHECKED)) {
+      unchecked.add(row);
+    }
+  }
+
   /** A row that this file had kept away; its parents may have been deleted here meanwhile. */
   void revealed(RowImage row) {
     if (enabled) {

@@ -102,6 +102,13 @@ final class MergeRules {
     return checks;
   }
 
+  /** Call for each row before its state is read. */
+  void arrives(ReplicaRow row) {
+    if (!applying.own()) {
+      rebase.beforeForeign(row);
+    }
+  }
+
   /** Call for each row before any is written. */
   void resolved(ReplicaRow row, Resolution one) {
     RowImage sent = one.sent();
@@ -304,6 +311,9 @@ final class MergeRules {
         repair.revealed(result);
       } else if (result != null && !result.tombstone()) {
         repair.written(result);
+        if (applying.own() && one.hasYielded() && !result.sameContent(one.sent())) {
+          repair.yieldedTo(result);
+        }
       }
     }
     taught.forEach(row -> tx.row(row).stored().ifPresent(repair::movedWhole));

@@ -34,6 +34,41 @@ record PendingRebase(
     int self,
     ForeignKeyRepair repair,
     @Nullable CheckRepair checks) {
+  /**
+   * Call before another node's write is resolved. A repair that has yielded changes nothing, so it
+   * is withdrawn where the write cannot simply be stored. Not earlier: that reads all pending keys.
+   */
+  void beforeForeign(ReplicaRow row) {
+    if (row.pending().isPresent()
+        && !row.image().tombstone()
+        && target.isRepair(row)
+        && hasOrderedRow(row)
+        && isObstructed(row)
+        && target.keeps(MergeRule.YIELDED_REPAIRS_HIDE_NO_CLAIM)) {
+      withdraw(row);
+    }
+  }
+
+  private boolean hasOrderedRow(ReplicaRow row) {
+    return row.hidden()
+        .flatMap(ordered -> row.stored().filter(tx.row(ordered).image()::sameContent))
+        .isPresent();
+  }
+
+  private static boolean isObstructed(ReplicaRow row) {
+    try {
+      return (row.image().edit().claims() && !row.colliders().isEmpty()) || row.awaitsParent();
+    } catch (RowRefusedException e) {
+      return false; // the ordered row is tried again when the key is settled
+    }
+  }
+
+  private void withdraw(ReplicaRow row) {
+    target.withdrawRepair(row);
+    row.unhide();
+    row.unskip();
+  }
+
   /** This node's own row is ordered, and the key has newer writes. */
   void afterOwn(Resolution resolved, Local local) {
     ReplicaRow row = tx.row(resolved.sent());
@@ -166,9 +201,7 @@ record PendingRebase(
     if (!target.keeps(MergeRule.OUTDATED_REPAIRS_ARE_WITHDRAWN) || !isFirstClaim(row)) {
       return false;
     }
-    target.withdrawRepair(row);
-    row.unhide();
-    row.unskip();
+    withdraw(row);
     row.delete();
     row.park(0);
     repair.written(ordered);

@@ -247,6 +247,9 @@ public final class RowRules {
         tx.keyUsed(image, own);
       }
       ReplicaRow found = tx.row(image);
+      if (merging != null) {
+        merging.arrives(found);
+      }
       RowState.Race race = states.race(image, found);
       ReplicaRow winner = resends.override(found, race, applying, covered, collisions);
       ReplicaRow row = resends.withUnseenDelete(winner, race, applying);

@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Three nodes contend for a few UNIQUE values or parents, so that repairs meet other repairs and
@@ -44,14 +44,21 @@ final class ConstraintRacesTest {
 
   @TempDir Path directory;
 
+  enum Pace {
+    EVEN,
+    /** Node 3 applies every write at once but seldom sends, and the others seldom apply. */
+    LATE_REPAIRS
+  }
+
   /** The corner: a write that cannot be undone has taken the former value. */
-  @Test
-  void uniqueValues_settle_andRemoveAnOldRowOnlyInTheManualsCorner() throws SQLException {
+  @ParameterizedTest
+  @EnumSource
+  void uniqueValues_settle_andRemoveAnOldRowOnlyInTheManualsCorner(Pace pace) throws SQLException {
     List<List<String>> corners = new ArrayList<>();
     try (MergingCluster cluster = open()) {
       for (long seed = FROM; seed < FROM + COUNT; seed++) {
         long start = cluster.node(1).store().state().position();
-        List<String> race = race(cluster, seed, ConstraintRacesTest::claim);
+        List<String> race = race(cluster, seed, pace, ConstraintRacesTest::claim);
         if (Shop.read(cluster.file(1), "SELECT id FROM post").size() < 3) {
           corners.add(race);
           assertThat(cluster.entries())
@@ -63,11 +70,12 @@ final class ConstraintRacesTest {
     assertThat(corners).hasSizeLessThanOrEqualTo(COUNT / 1_000);
   }
 
-  @Test
-  void references_settle_withEveryOldChildAndNoOrphan() throws SQLException {
+  @ParameterizedTest
+  @EnumSource
+  void references_settle_withEveryOldChildAndNoOrphan(Pace pace) throws SQLException {
     try (MergingCluster cluster = open()) {
       for (long seed = FROM; seed < FROM + COUNT; seed++) {
-        String race = String.join("\n", race(cluster, seed, ConstraintRacesTest::reference));
+        String race = String.join("\n", race(cluster, seed, pace, ConstraintRacesTest::reference));
         assertThat(Shop.read(cluster.file(1), "SELECT id FROM comment WHERE id<3"))
             .as(race)
             .hasSize(2);
@@ -190,17 +198,24 @@ final class ConstraintRacesTest {
 
   /** Returns its steps when all files are equal. */
   private static List<String> race(
-      MergingCluster cluster, long seed, Function<Random, String> statements) throws SQLException {
+      MergingCluster cluster, long seed, Pace pace, Function<Random, String> statements)
+      throws SQLException {
     Random random = new Random(new SplittableRandom(seed).nextLong());
     List<String> steps = new ArrayList<>(List.of("# seed " + seed));
     Shop.execute(cluster.file(1), RESET);
     cluster.rest();
-    for (int left = 8 + random.nextInt(14); left > 0; left--) {
-      int node = 1 + random.nextInt(3);
+    boolean late = pace == Pace.LATE_REPAIRS;
+    for (int left = late ? 30 + random.nextInt(20) : 8 + random.nextInt(14); left > 0; left--) {
+      int drawn = 1 + random.nextInt(3);
       int choice = random.nextInt(10);
+      int node = late && drawn == 3 && choice < 7 && random.nextInt(8) > 0 ? 2 : drawn;
       if (choice < 4) {
         run(cluster, node, statements.apply(random), steps);
-      } else {
+        if (late && node < 3) {
+          replicate(cluster, node, true, steps);
+          replicate(cluster, 3, false, steps);
+        }
+      } else if (!late || choice < 7 || node == 3 || random.nextInt(6) == 0) {
         replicate(cluster, node, choice < 7, steps);
       }
     }
