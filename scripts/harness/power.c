@@ -25,7 +25,7 @@
 #include <unistd.h>
 
 struct range { off_t from, to; struct range *next; };
-struct file { dev_t dev; ino_t ino; struct range *dirty; struct file *next; };
+struct file { dev_t dev; ino_t ino; int synced; struct range *dirty; struct file *next; };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct file *files[1024];
@@ -137,18 +137,19 @@ static void synced(int fd) {
   REAL(int, ftruncate, int, off_t);
   if (S_ISDIR(st.st_mode)) return; /* power.py takes a file without a shadow as one that may be missing */
   struct range *dirty = NULL;
-  int partly = tracked(path);
-  if (partly) {
+  int partly = 0;
+  if (tracked(path)) {
     pthread_mutex_lock(&lock);
-    struct file *f = find(fd, 0);
-    if (f) dirty = f->dirty, f->dirty = NULL;
+    struct file *f = find(fd, 1);
+    /* The first sync also keeps what an earlier process wrote before it was killed. */
+    if (f) dirty = f->dirty, f->dirty = NULL, partly = f->synced, f->synced = 1;
     pthread_mutex_unlock(&lock);
   }
   make_directories(path);
   int to = real_open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   /* A database must not be opened anew here: closing it would drop SQLite's locks. SQLite can read what it
      syncs; who opened a file for writing only has no locks of SQLite on it. */
-  int from = fd, anew = partly || (fcntl(fd, F_GETFL) & O_ACCMODE) == O_WRONLY;
+  int from = fd, anew = tracked(path) || (fcntl(fd, F_GETFL) & O_ACCMODE) == O_WRONLY;
   if (anew) {
     snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
     from = real_open(name, O_RDONLY | O_CLOEXEC);

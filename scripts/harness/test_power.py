@@ -19,6 +19,12 @@ os.pwrite(file, b"N" * 2000, 1000)
 print("written", flush=True)
 sys.stdin.read()
 """
+SYNC = """
+import os, sys
+os.fsync(os.open(sys.argv[1], os.O_WRONLY))
+print("written", flush=True)
+sys.stdin.read()
+"""
 COMMIT = """
 import sqlite3, sys
 db = sqlite3.connect(sys.argv[1], isolation_level=None)
@@ -71,6 +77,14 @@ class PowerTest(unittest.TestCase):
             self.assertTrue(all(data[:1000] == b"S" * 1000 for data in left), name)
             self.assertTrue(all(set(data) <= set(b"SN\0") for data in left), name)
             self.assertGreater(len(left), 3, name)
+
+    def test_a_sync_keeps_what_a_killed_process_wrote(self):
+        path = os.path.join(self.root, "raft/log")
+        disk = power.Disk(self.root, self.library)
+        self.killed(disk, WRITE, path)
+        self.killed(disk, SYNC, path)
+        with open(os.path.join(disk.shadow, "raft/log"), "rb") as file:
+            self.assertEqual(b"S" * 1000 + b"N" * 2000, file.read())
 
     def test_a_disk_that_lies_loses_what_was_synced(self):
         self.assertTrue(any(not data.startswith(b"S" * 1000) for data in self.left("raft/log", lies=True)))
