@@ -41,16 +41,18 @@ public final class BlockTable implements AutoCloseable {
    * @param first the one that SQLite reads; -1 if there is none
    * @param largest of those that are dealt out; the application may have inserted a start value
    * @param isExhausted whether one has the largest possible key, after which inserts fail
+   * @param exists whether there is a row; the application may have stored -1 in it
    */
-  public record Counter(long first, long largest, boolean isExhausted) {
-    public static final Counter NONE = new Counter(-1, -1, false);
+  public record Counter(long first, long largest, boolean isExhausted, boolean exists) {
+    public static final Counter NONE = new Counter(-1, -1, false, false);
 
     private static Counter of(long seq) {
-      return new Counter(seq, seq > BlockRule.LAST ? -1 : seq, seq == Long.MAX_VALUE);
+      return new Counter(seq, seq > BlockRule.LAST ? -1 : seq, seq == Long.MAX_VALUE, true);
     }
 
     private Counter and(Counter later) {
-      return new Counter(first, Math.max(largest, later.largest), isExhausted || later.isExhausted);
+      return new Counter(
+          first, Math.max(largest, later.largest), isExhausted || later.isExhausted, true);
     }
   }
 
@@ -158,7 +160,7 @@ public final class BlockTable implements AutoCloseable {
         .update();
     long wanted = Math.max(block.used(), block.first() - 1);
     boolean isBeyond = counter.first() > BlockRule.LAST && !counter.isExhausted();
-    if (counter.equals(Counter.NONE)) {
+    if (!counter.exists()) {
       count.bind(1, block.table()).bind(2, wanted).update(); // a delete would read all counters
     } else if (!isBeyond && !counter.equals(Counter.of(wanted))) {
       setCounter(block.table(), wanted);
