@@ -15,10 +15,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 
 /** Writes the files of a raft log as Ratis does, with contents of the test's choice. Stateless. */
 public final class CraftedLog {
   static final long PREALLOCATED = 64 << 10;
+
+  /** Fixed, so that the bytes of an entry and its checksum are the same in every run. */
+  private static final ClientId CLIENT = ClientId.valueOf(new UUID(1, 1));
 
   private CraftedLog() {}
 
@@ -61,7 +65,7 @@ public final class CraftedLog {
         .setIndex(index)
         .setStateMachineLogEntry(
             StateMachineLogEntryProto.newBuilder()
-                .setClientId(ClientId.randomId().toByteString())
+                .setClientId(CLIENT.toByteString())
                 .setCallId(index)
                 .setLogData(ByteString.copyFrom(bytes)))
         .build();

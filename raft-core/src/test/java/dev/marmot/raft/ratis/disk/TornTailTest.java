@@ -76,13 +76,14 @@ final class TornTailTest {
     int last = starts.size() - 1;
     for (int cut = starts.get(last - 2); cut < starts.get(last); cut++) {
       int good = cut < starts.get(last - 1) ? last - 2 : last - 1;
-      boolean rest = Arrays.equals(zeroed(whole, cut, whole.length), whole);
+      // An entry whose checksum ends in zeros is whole without them.
+      boolean isWhole = Arrays.equals(zeroed(whole, cut, starts.get(good + 1)), whole);
       byte[] torn = zeroed(whole, cut, whole.length);
       int end = TornTail.end(torn);
       if (cut == starts.get(good)) {
         assertThat(end).as("nothing was written of entry %d", good).isEqualTo(torn.length);
-      } else if (!rest) {
-        assertThat(end).as("cut at %d", cut).isEqualTo(starts.get(good));
+      } else {
+        assertThat(end).as("cut at %d", cut).isEqualTo(isWhole ? torn.length : starts.get(good));
       }
       // A file that ends there is the same.
       byte[] shorter = Arrays.copyOf(whole, cut);
@@ -92,6 +93,23 @@ final class TornTailTest {
     TornTail.cut(group);
     assertThat(entries()).isEqualTo(last - 1);
     assertThat(Files.size(file)).isEqualTo((long) starts.get(last - 1));
+  }
+
+  @Test
+  void entryWhoseChecksumEndsInZero_isWhole_andStays() throws IOException {
+    byte[] bytes;
+    int size = 0;
+    do {
+      Files.delete(file);
+      CraftedLog.segment(file, List.of(CraftedLog.data(1, 0, new byte[++size])));
+      bytes = Files.readAllBytes(file);
+    } while (bytes[bytes.length - 1] != 0);
+    Files.write(file, new byte[1000], StandardOpenOption.APPEND);
+
+    TornTail.cut(group);
+
+    assertThat(file).hasBinaryContent(bytes);
+    assertThat(entries()).isEqualTo(1);
   }
 
   @Test
