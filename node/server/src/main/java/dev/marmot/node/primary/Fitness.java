@@ -65,9 +65,14 @@ final class Fitness {
     return replica.delay().or(replica::stall);
   }
 
+  /** Why this node cannot take over now; empty if it can. */
+  String obstacle(Set<Integer> voters) {
+    return ineligibility(voters).or(this::fault).or(this::delay).orElse("");
+  }
+
   Candidate.Builder candidate(Set<Integer> voters) {
     return Candidate.newBuilder()
-        .setObstacle(ineligibility(voters).or(this::fault).or(this::delay).orElse(""))
+        .setObstacle(obstacle(voters))
         .setPreferred(candidacy == Candidacy.PREFERRED)
         .setLagging(
             !replica.awaitsPrimary() && replica.newestPosition() - replica.position() > LAG);

@@ -214,8 +214,15 @@ final class RoleKeeper implements AutoCloseable {
 
   Candidate candidate() {
     Candidate last = candidate;
-    boolean switching = election.isBidding() || term().number() != last.getTerm();
-    return replica.hasCaughtUp() ? last.toBuilder().setSwitching(switching).build() : last;
+    if (!replica.hasCaughtUp()) {
+      return last;
+    }
+    Candidate.Builder now = last.toBuilder();
+    if (last.getObstacle().equals(Fitness.STARTING)) {
+      // A node reports ready before its next step, and may be asked to take over at once.
+      now.setObstacle(leaving ? STOPPING : fitness.obstacle(fitness.voters()));
+    }
+    return now.setSwitching(election.isBidding() || term().number() != last.getTerm()).build();
   }
 
   void watch(Runnable changed) {

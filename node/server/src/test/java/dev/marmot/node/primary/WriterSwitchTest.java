@@ -135,6 +135,21 @@ final class WriterSwitchTest {
     }
   }
 
+  @Test
+  void nodeThatReportsReady_canTakeOverAtOnce() throws Exception {
+    String bootstrap = LocalPorts.choose(1).bootstrap(1);
+    users(1).close();
+    for (int start = 0; start < 4; start++) {
+      try (RunningNode node = start(1, bootstrap)) {
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .pollInterval(Duration.ofMillis(1))
+            .until(() -> node.control().readiness().ready());
+        assertThat(candidates(node).get(0).getObstacle()).isEmpty();
+      }
+    }
+  }
+
   private static void awaitSwitchable(RunningNode... nodes) {
     await()
         .atMost(Duration.ofMinutes(1))
