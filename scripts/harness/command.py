@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import urllib.error
 from typing import Collection
 
 from .node import LAUNCHER
@@ -34,6 +35,8 @@ def folder(kept, task):
         # Builds Marmot where it is not built yet, and says so: no node has to wait for that.
         subprocess.run([LAUNCHER, "--version"], stdout=subprocess.DEVNULL, check=True)
         yield home
+    except urllib.error.HTTPError as e:
+        sys.exit(f"cannot {task}: {e.url}: {e}: {e.read().decode(errors='replace')}; files and logs: {home}")
     except (RuntimeError, OSError, subprocess.SubprocessError) as e:
         sys.exit(f"cannot {task}: {e}; files and logs: {home}")
     if not kept:
