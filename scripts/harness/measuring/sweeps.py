@@ -15,7 +15,7 @@ def point(option, value, rows):
     """Rows a second with Marmot and without, when all nodes write."""
     rows = min(rows, MOST_BYTES // value) if option == "row-bytes" else rows
     said = marmot("bench", "writers", "--json", f"--{option}={value}", f"--rows={rows}")
-    (figure,) = json.loads(said)["measurements"]
+    (figure,) = (it for it in json.loads(said)["measurements"] if it["unit"] == "ROWS_A_SECOND")
     report(f"{option} {value}", f"{figure['value']:,.0f} rows/s, plain files {figure['bound']:,.0f}")
     return value, figure["value"], figure["bound"]
 
