@@ -35,6 +35,7 @@
     <jagged.version>1.0.0</jagged.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
+    <jna.version>5.19.1</jna.version>
     <jnats.version>2.26.4</jnats.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
@@ -133,6 +134,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>com.dynatrace.hash4j</groupId>
