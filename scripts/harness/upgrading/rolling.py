@@ -77,16 +77,16 @@ def check(home: str, old: str) -> None:
         with Writers(nodes, 0.02) as writers:
             _upgrade(cluster, one, oracle)
             _upgrade(cluster, two, oracle)
-            expect_formats(one, "2 of [4, 4, 2]")
+            expect_formats(one, "2 of [5, 5, 2]")
             _upgrade(cluster, three, oracle)
             for node in nodes:
-                expect_formats(node, "4 of [4, 4, 4]")
+                expect_formats(node, "5 of [5, 5, 5]")
         barrier(one)
         oracle.check(nodes)
         raft, pane = free_ports(2)
         late = Node(4, os.path.join(home, "n4"), f"127.0.0.1:{raft}", pane)
         late.launcher, late.options = old, [f"--join={one.address}"]
-        _expect_refused(late, "an old node that joins", "it supports format 2, and the cluster uses format 4")
+        _expect_refused(late, "an old node that joins", "it supports format 2, and the cluster uses format 5")
         three.stop()
         three.launcher = old
         triggers = rows(three.db, "sqlite_schema WHERE type='trigger'")

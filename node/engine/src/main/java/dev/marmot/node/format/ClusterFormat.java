@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterFormat {
   /** The newest format that this version reads and writes. */
-  public static final int SUPPORTED = 4;
+  public static final int SUPPORTED = 5;
 
   /** The format of the one release that shares this transport and reports no format. */
   private static final int UNREPORTED = 2;

@@ -41,7 +41,10 @@ public enum WireFeature {
   KEY_STATE(4),
 
   /** Cuts of a directory. A cluster with {@code --data-dir} begins in this format. */
-  DIRECTORY(4);
+  DIRECTORY(4),
+
+  /** Owners of files, and the top directory, in cuts: an older node would not apply them. */
+  OWNERS(5);
 
   private final int format;
 

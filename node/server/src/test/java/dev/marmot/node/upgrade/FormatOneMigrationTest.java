@@ -80,11 +80,11 @@ final class FormatOneMigrationTest {
   @Test
   void aDirectoryOfANewerFormat_isRefused() throws IOException {
     try (NodeDirectory directory = NodeDirectory.open(cluster.directory(3))) {
-      directory.format(5);
+      directory.format(6);
     }
 
     assertThatThrownBy(() -> migrate(config(Map.of())))
-        .hasMessageContaining("it supports format 4, and the cluster uses format 5");
+        .hasMessageContaining("it supports format 5, and the cluster uses format 6");
   }
 
   @Test

@@ -76,7 +76,7 @@ final class StoredReleasesTest {
 
   private void assertUpgraded(StoredCluster cluster, int node) {
     assertThat(cluster.directory(node).resolve("format-1")).doesNotExist();
-    assertThat(status(node).getClusterFormat()).isEqualTo(4);
+    assertThat(status(node).getClusterFormat()).isEqualTo(5);
     assertThat(status(node).getMembersList())
         .extracting(MemberStatus::getSupportedFormat)
         .containsExactly(4, 4, 4);
