@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.marmot</groupId>
     <artifactId>marmot-node-parent</artifactId>
-    <version>1.0.0</version>
+    <version>1.1.0</version>
   </parent>
 
   <artifactId>marmot-app</artifactId>
@@ -341,6 +341,18 @@
                     <exclude>linux/s390x/**</exclude>
                     <exclude>win/**</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <!-- Only Linux is called. JNA's native code names its classes, so they cannot be relocated. -->
+                  <artifact>net.java.dev.jna:jna</artifact>
+                  <includes>
+                    <include>com/sun/jna/*.class</include>
+                    <include>com/sun/jna/internal/**</include>
+                    <include>com/sun/jna/ptr/**</include>
+                    <include>com/sun/jna/linux-aarch64/**</include>
+                    <include>com/sun/jna/linux-x86-64/**</include>
+                    <include>META-INF/AL2.0</include>
+                  </includes>
                 </filter>
                 <filter>
                   <artifact>*:*</artifact>

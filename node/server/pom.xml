@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.marmot</groupId>
     <artifactId>marmot-node-parent</artifactId>
-    <version>1.0.0</version>
+    <version>1.1.0</version>
   </parent>
 
   <artifactId>marmot-node</artifactId>
@@ -209,14 +209,49 @@
         </executions>
       </plugin>
       <plugin>
-        <!--
-          Javadoc of the supported types only. The Javadoc plugin would read the internal ones from their sources,
-          on which the tool of JDK 17 crashes; here they come from the class path.
-        -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
+            <!-- A build is identified by its sources, so it needs no Git history and stays reproducible. -->
+            <id>build-identity</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>prepare-package</phase>
+            <configuration>
+              <target>
+                <property name="sources" value="${project.build.directory}/identity/sources"/>
+                <property name="package" value="${project.build.outputDirectory}/dev/marmot/node/start"/>
+                <concat binary="true" destfile="${sources}">
+                  <sort>
+                    <fileset dir="${project.basedir}/../..">
+                      <include name="pom.xml"/>
+                      <include name="*/pom.xml"/>
+                      <include name="*/src/main/**"/>
+                      <include name="node/*/pom.xml"/>
+                      <include name="node/*/src/main/**"/>
+                      <include name="node/app/src/build/**"/>
+                      <include name="node/app/src/dist/marmot.service"/>
+                      <include name="scripts/marmot"/>
+                    </fileset>
+                  </sort>
+                </concat>
+                <checksum algorithm="SHA-256" file="${sources}" fileext=".sha256" forceoverwrite="true"/>
+                <!-- An unchanged hash must not make Maven compile the next module again. -->
+                <copy overwrite="true" todir="${package}">
+                  <fileset file="${sources}.sha256">
+                    <different targetdir="${package}"/>
+                  </fileset>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <!--
+              Javadoc of the supported types only. The Javadoc plugin would read the internal ones from their sources,
+              on which the tool of JDK 17 crashes; here they come from the class path.
+            -->
             <id>javadoc</id>
             <goals>
               <goal>run</goal>

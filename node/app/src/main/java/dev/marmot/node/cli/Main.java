@@ -237,7 +237,8 @@ public final class Main implements Runnable {
     @Override
     public String[] getVersion() {
       return new String[] {
-        "marmot " + Version.current() + " (Java " + Runtime.version().feature() + ")"
+        "marmot %s (Java %s) build %s"
+            .formatted(Version.current(), Runtime.version().feature(), Version.build())
       };
     }
   }

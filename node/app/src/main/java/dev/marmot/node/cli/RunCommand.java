@@ -98,6 +98,7 @@ final class RunCommand implements Callable<Integer> {
     Logger log = LoggerFactory.getLogger("marmot");
     log.atInfo()
         .addKeyValue("version", Version.current())
+        .addKeyValue("build", Version.build())
         .addKeyValue("node", config.self())
         .addKeyValue("options", NodeOptions.shown(options))
         .log("node starting");
