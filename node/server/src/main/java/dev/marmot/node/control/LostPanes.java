@@ -5,6 +5,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientCall.Listener;
 import io.grpc.ClientInterceptor;
+import io.grpc.Deadline;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
@@ -14,14 +15,18 @@ import io.vertx.core.Vertx;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Ends calls whose pane is gone. Thread-safe.
+ * Ends calls whose pane is gone or whose deadline has passed. Thread-safe.
  *
  * <p>The client is not always told that a connection was closed in the moment in which its request
  * was read; it then waits for its whole time limit, which is minutes for a change. So a call that
  * takes long looks now and then whether anybody still takes connections there.
+ *
+ * <p>Vert.x 5.0 never ends a call whose deadline passes before it has a connection, or after the
+ * headers of the response.
  */
 final class LostPanes implements ClientInterceptor {
   private static final long LOOK_MILLIS = 1_000;
@@ -44,6 +49,10 @@ final class LostPanes implements ClientInterceptor {
         Watched<R> watched = new Watched<>(listener);
         super.start(watched, headers);
         watched.look(caller);
+        Deadline deadline = options.getDeadline();
+        if (deadline != null) {
+          watched.expire(deadline, caller);
+        }
       }
     };
   }
@@ -51,9 +60,21 @@ final class LostPanes implements ClientInterceptor {
   /** One call; it ends once, whoever says so first. */
   private final class Watched<R> extends SimpleForwardingClientCallListener<R> {
     private final AtomicBoolean over = new AtomicBoolean();
+    private volatile long expiry = -1;
 
     Watched(Listener<R> listener) {
       super(listener);
+    }
+
+    void expire(Deadline deadline, Executor caller) {
+      expiry =
+          vertx.setTimer(
+              Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS)),
+              id -> end(Status.DEADLINE_EXCEEDED, caller));
+    }
+
+    private void end(Status status, Executor caller) {
+      caller.execute(() -> onClose(status, new Metadata()));
     }
 
     /** Looks again and again, until the call is over or its pane gone. */
@@ -65,12 +86,9 @@ final class LostPanes implements ClientInterceptor {
           .onSuccess(
               there -> {
                 if (!there) {
-                  caller.execute(
-                      () ->
-                          onClose(
-                              Status.UNAVAILABLE.withDescription(
-                                  "lost the connection to the control API"),
-                              new Metadata()));
+                  end(
+                      Status.UNAVAILABLE.withDescription("lost the connection to the control API"),
+                      caller);
                 } else if (!over.get()) {
                   look(caller);
                 }
@@ -87,6 +105,7 @@ final class LostPanes implements ClientInterceptor {
     @Override
     public void onClose(Status status, Metadata trailers) {
       if (!over.getAndSet(true)) {
+        vertx.cancelTimer(expiry);
         super.onClose(status, trailers);
       }
     }
