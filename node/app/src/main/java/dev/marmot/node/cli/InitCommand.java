@@ -2,6 +2,7 @@ package dev.marmot.node.cli;
 
 import dev.marmot.directory.DirectoryDoctor;
 import dev.marmot.directory.Exclusions;
+import dev.marmot.node.archive.Archive;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -59,7 +59,14 @@ final class InitCommand implements Callable<Integer> {
     if (!setup.hasStarted()) {
       setup.checkNoEarlierNode(Founder.NODE);
     }
-    if (alone && !setup.hasStarted() && !examine(setup.options) && !force) {
+    if (!alone || setup.hasStarted()) {
+      setup.warnOfDirectory();
+      if (setup.addsApplicationToAllWriters()) {
+        print(
+            List.of(
+                "warning: this cluster was set up for all nodes to write, each with a copy of the application; for one copy, run `marmot writers primary`"));
+      }
+    } else if (!examine(setup) && !force) {
       new Failure(
               ExitCode.FINDINGS,
               "nothing was set up; fix the problems above, leave those parts out with --exclude, or give --force")
@@ -83,14 +90,15 @@ final class InitCommand implements Callable<Integer> {
   }
 
   /** Prints the verdict and chooses the writers; returns whether everything replicates. */
-  private boolean examine(Map<String, String> options) throws IOException {
+  private boolean examine(ServerSetup setup) throws IOException {
+    Map<String, String> options = setup.options;
+    if (setup.addsApplicationToAllWriters()) {
+      options.remove("writers");
+    }
     List<String> excluded = Lists.parse(options.getOrDefault("exclude", ""));
     String directory = options.get("data-dir");
     Path data = Path.of(directory != null ? directory : options.getOrDefault("db-path", ""));
-    if (!Files.exists(data)
-        && (directory != null
-            || options.containsKey("create-db")
-            || options.containsKey("restore-from"))) {
+    if (directory != null && !Files.exists(data)) {
       print(List.of(data + " does not exist yet, so there is nothing to check."));
       return true;
     }
@@ -103,14 +111,12 @@ final class InitCommand implements Callable<Integer> {
               "Writers: one primary, because a directory is copied by pages and files, which cannot merge."));
       return report.getReplicates();
     }
-    if (!Files.exists(data)) {
-      throw new ControlException(
-          Kind.INVALID,
-          "db-path: %s does not exist; correct the path, or begin with an empty database with --create-db"
-              .formatted(data));
-    }
     Extensions.add(
         Lists.parse(options.getOrDefault("load-extension", "")).stream().map(Path::of).toList());
+    if (!Files.exists(data)) {
+      examineMissing(data, setup);
+      return true;
+    }
     Report report = new Doctor(TablePatterns.of(excluded), true).examine(data);
     FileVerdict verdict =
         FileVerdict.of(
@@ -122,22 +128,40 @@ final class InitCommand implements Callable<Integer> {
             .map(line -> line.replaceFirst("^--verbose", "marmot doctor --verbose"))
             .toList());
     if (!options.containsKey("writers") && (report.replicates() || force)) {
-      Optional<String> single =
-          verdict.singleWriter()
-              ? Optional.of("of the tables above")
-              : Stream.of("exec", "proxy")
-                  .filter(options::containsKey)
-                  .findFirst()
-                  .map(name -> "an application under --" + name + " may expect to be the only one");
-      options.put("writers", single.isPresent() ? "primary" : "all");
-      print(
-          List.of(
-              "Using --writers %s, because %s. `marmot writers` changes that later."
-                  .formatted(
-                      options.get("writers"),
-                      single.orElse("no table numbers its own rows or keeps counts by triggers"))));
+      choose(WritersChoice.of(verdict, "the tables above", options), options);
     }
     return report.replicates();
+  }
+
+  private void examineMissing(Path database, ServerSetup setup) {
+    Map<String, String> options = setup.options;
+    Optional<Archive> store = setup.trialConfig().feed().restoreFrom();
+    if (store.isEmpty() && !options.containsKey("create-db")) {
+      throw new ControlException(
+          Kind.INVALID,
+          "db-path: %s does not exist; correct the path, or begin with an empty database with --create-db"
+              .formatted(database));
+    }
+    print(
+        List.of(
+            database
+                + " does not exist yet, so "
+                + (store.isEmpty() ? "there is nothing to check." : "it comes from the store.")));
+    if (!options.containsKey("writers")) {
+      choose(
+          WritersChoice.application(options)
+              .or(() -> store.map(it -> WritersChoice.of(it, database, options)))
+              .orElse(WritersChoice.NO_TABLES),
+          options);
+    }
+  }
+
+  private void choose(WritersChoice choice, Map<String, String> options) {
+    options.put("writers", choice.writers());
+    print(
+        List.of(
+            "Using --writers %s, because %s. `marmot writers` changes that later."
+                .formatted(choice.writers(), choice.reason())));
   }
 
   private void print(List<String> lines) {

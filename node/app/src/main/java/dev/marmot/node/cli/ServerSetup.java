@@ -1,5 +1,7 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.directory.DirectoryDoctor;
+import dev.marmot.directory.Exclusions;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.NodeConfig;
@@ -14,6 +16,7 @@ import dev.marmot.node.join.ClusterOptions;
 import dev.marmot.node.join.Founder;
 import dev.marmot.node.join.Restart;
 import dev.marmot.node.units.Booleans;
+import dev.marmot.node.units.Lists;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
@@ -45,10 +48,11 @@ final class ServerSetup {
   private final Environment environment;
   private final SetupOptions flags;
   private final Map<String, String> stored;
+  private final Map<String, String> given;
   private Optional<SystemdService> service = Optional.empty();
 
   ServerSetup(Environment environment, SetupOptions flags) {
-    Map<String, String> given = flags.read(environment);
+    this.given = flags.read(environment);
     this.environment = environment;
     this.flags = flags;
     this.state = StateDirectory.of(given).orElseGet(new InstalledNode(environment)::preferred);
@@ -91,6 +95,16 @@ final class ServerSetup {
     return new NodeId(Numbers.node("node-id", stored.getOrDefault("node-id", "")));
   }
 
+  /** Whether a repetition adds an application to a set-up in which all nodes write. */
+  boolean addsApplicationToAllWriters() {
+    return isRepeated()
+        && options.containsKey("db-path")
+        && !given.containsKey("writers")
+        && stored.getOrDefault("writers", "all").equals("all")
+        && WritersChoice.application(stored).isEmpty()
+        && WritersChoice.application(given).isPresent();
+  }
+
   boolean isWitness() {
     return Booleans.isTrue(options.getOrDefault("witness", ""));
   }
@@ -115,10 +129,7 @@ final class ServerSetup {
             "data-dir")) { // the parent of a directory is seldom the application's
       options.putIfAbsent("raft-path", state.path().resolve("raft").toString());
     }
-    Map<String, String> trial = new HashMap<>(options);
-    trial.keySet().removeIf(name -> name.matches("tls-.*|state-dir"));
-    trial.putAll(Map.of("node-id", "1", "insecure", "true"));
-    NodeConfig config = NodeConfigLoader.load(trial, environment.variables());
+    NodeConfig config = trialConfig();
     if (config.replicatesDirectory() && real(state.path()).startsWith(real(config.database()))) {
       throw new ControlException(
           Kind.INVALID,
@@ -138,6 +149,27 @@ final class ServerSetup {
       OwnAddress.checkFree("bind-pane", config.pane().bind());
     }
     return advertise;
+  }
+
+  /** The options as a node would read them, apart from its id and credentials. */
+  NodeConfig trialConfig() {
+    Map<String, String> trial = new HashMap<>(options);
+    trial.keySet().removeIf(name -> name.matches("tls-.*|state-dir"));
+    trial.putAll(Map.of("node-id", "1", "insecure", "true"));
+    return NodeConfigLoader.load(trial, environment.variables());
+  }
+
+  /** Prints what would not replicate from the directory, if this node has one. */
+  void warnOfDirectory() throws IOException {
+    String directory = options.get("data-dir");
+    if (directory != null && Files.isDirectory(Path.of(directory))) {
+      DirectoryDoctor.examine(
+              Path.of(directory), new Exclusions(Lists.parse(options.getOrDefault("exclude", ""))))
+          .problems()
+          .forEach(
+              (path, why) ->
+                  environment.out().println(RowText.printable("warning: " + path + ": " + why)));
+    }
   }
 
   String serviceFlags() {

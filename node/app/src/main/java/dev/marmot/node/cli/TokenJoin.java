@@ -6,6 +6,7 @@ import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.join.Applicant;
+import dev.marmot.node.text.Escapes;
 import dev.marmot.node.text.TextFiles;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.node.units.Lists;
@@ -97,11 +98,13 @@ final class TokenJoin {
                             new ControlException(
                                 Kind.INVALID,
                                 "token: is required, in --token, --token-file or MARMOT_TOKEN; `marmot token create` on a server prints one")),
-                    setup.isWitness()),
+                    setup.isWitness(),
+                    reason -> environment.err().println("retrying: " + Escapes.line(reason))),
                 replaced);
     if (replaced > 0 && !setup.hasStarted()) {
       StateDirectory.write(setup.state.replacing(), "");
     }
+    setup.warnOfDirectory();
     setup.save(node);
     setup.start(List.of());
   }

@@ -1,6 +1,7 @@
 package dev.marmot.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
@@ -30,6 +31,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * {@code init}, {@code join} and {@code token} with one real node. {@code scripts/check setup} has
@@ -128,6 +131,78 @@ class SetupTest {
     assertThat(output.toString()).contains(file.toString(), "Writers: one primary");
     assertThat(marmot("a", "config", "check")).as("%s", output).isZero();
     assertThat(file).hasBinaryContent(before);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--create-db --exec=true, primary",
+    "--create-db --proxy=localhost:1 --proxy-to=localhost:2, primary",
+    "--restore-from=$store --exec=true, primary",
+    "--enable-snapshot --snapshot-store=$store --exec=true, primary",
+    "--create-db --exec=true --writers=all, all",
+    "--create-db, all",
+    "--restore-from=$store, all"
+  })
+  void init_choosesTheWriters_withoutADatabase(String flags, String writers) {
+    assertThat(initMissing("a", flags)).containsEntry("writers", writers);
+  }
+
+  private Map<String, String> initMissing(String server, String flags) {
+    String line =
+        "init --no-start --advertise=%s --db-path=%s %s"
+            .formatted(
+                ports.raft(1),
+                directory.resolve("new/app.db"),
+                flags.replace("$store", directory + "/store"));
+    assertThat(marmot(server, line.split(" ", -1))).as("%s", output).isZero();
+    return InstalledNode.options(state(server));
+  }
+
+  @Test
+  void init_choosesAgain_whenARepetitionAddsTheApplication() {
+    assertThat(initMissing("a", "--create-db")).containsEntry("writers", "all");
+    assertThat(initMissing("a", "--exec=true")).containsEntry("writers", "primary");
+    assertThat(initMissing("a", "--writers=all")).containsEntry("writers", "all");
+    assertThat(initMissing("a", "--exec=false")).containsEntry("writers", "all");
+  }
+
+  @Test
+  void init_choosesByTheTablesOfAStore() throws Exception {
+    Path store = Files.createDirectory(directory.resolve("store"));
+    Path file =
+        database("CREATE TABLE line(invoice TEXT, lineNo INT, PRIMARY KEY(invoice, lineNo))");
+    assertThat(init(file, "--snapshot-store=" + store)).isZero();
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(config, progress -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> marmot("a", "snapshot", "inspect", store.toString()) == 0);
+    }
+
+    assertThat(initMissing("b", "--restore-from=$store"))
+        .as("%s", output)
+        .containsEntry("writers", "primary");
+    assertThat(directory).isDirectoryNotContaining("glob:**/marmot-init-*");
+  }
+
+  @Test
+  void initAndJoin_printTheProblemsOfADirectory() throws Exception {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    Files.createSymbolicLink(data.resolve("outside"), directory);
+    String exec = "--exec=sleep 600";
+    assertThat(init(data, exec)).isEqualTo(5);
+    assertThat(output.toString()).contains("outside: ");
+    assertThat(init(data, exec, "--force")).isZero();
+    JoinToken token = printedToken();
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(config, progress -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      assertThat(join("b", token.reveal(), data.toString(), exec)).as("%s", output).isZero();
+      assertThat(output.toString()).contains("warning: outside: ");
+      assertThat(init(data, exec)).isZero();
+      assertThat(output.toString()).contains("warning: outside: ");
+    }
   }
 
   @Test

@@ -11,31 +11,44 @@ import dev.marmot.proto.v1.EnrollReply;
 import dev.marmot.proto.v1.EnrollRequest;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** A server that joins with a token. Confined to one thread. */
 public final class Applicant {
   /** The first server may still be starting. */
   private static final Duration PATIENCE = Duration.ofSeconds(15);
 
+  /** A member that accepts connections is at the right address, and may only be busy. */
+  private static final Duration PATIENCE_ONCE_REACHED = Duration.ofMinutes(2);
+
   private final List<Address> members;
   private final JoinToken token;
   private final boolean witness;
+  private final Consumer<String> retrying;
   private final JoinChannel.Answer offer;
 
-  /** Has the token checked and reads the settings; changes nothing. */
-  public Applicant(List<Address> members, JoinToken token, boolean witness)
+  /**
+   * Has the token checked and reads the settings; changes nothing.
+   *
+   * @param retrying told why an attempt has failed, when the reason is new
+   */
+  public Applicant(
+      List<Address> members, JoinToken token, boolean witness, Consumer<String> retrying)
       throws InterruptedException {
     this.members = new ArrayList<>(members);
     this.token = token;
     this.witness = witness;
+    this.retrying = retrying;
     this.offer = askPatiently(EnrollRequest.newBuilder());
     this.members.sort(Comparator.comparing(member -> !member.equals(offer.member())));
   }
@@ -88,24 +101,37 @@ public final class Applicant {
 
   private JoinChannel.Answer askPatiently(EnrollRequest.Builder request)
       throws InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long began = System.nanoTime();
+    Duration patience = PATIENCE;
+    Set<String> reported = new HashSet<>();
     Backoff backoff = new Backoff(Duration.ofSeconds(2));
     while (true) {
       try {
         return ask(
             members, token.pin(), request.setToken(token.reveal()).setWitness(witness).build());
       } catch (ControlException e) {
-        if (e.kind() != Kind.UNAVAILABLE || System.nanoTime() - deadline > 0) {
+        if (!(e.getCause() instanceof ConnectException)) {
+          patience = PATIENCE_ONCE_REACHED;
+        }
+        if (e.kind() != Kind.UNAVAILABLE || System.nanoTime() - began > patience.toNanos()) {
           throw e;
+        }
+        String reason = String.valueOf(e.getMessage());
+        if (reported.add(reason)) {
+          retrying.accept(reason);
         }
         backoff.pause();
       }
     }
   }
 
-  /** Asks one member after the other, until one accepts or refuses for good. */
+  /**
+   * Asks one member after the other, until one accepts or refuses for good. If none was reached,
+   * the cause of the failure is a {@link ConnectException}.
+   */
   static JoinChannel.Answer ask(List<Address> members, String pin, EnrollRequest request) {
     List<String> reasons = new ArrayList<>();
+    List<ConnectException> unreached = new ArrayList<>();
     Kind kind = Kind.FAILED;
     for (Address member : members) {
       try {
@@ -121,15 +147,18 @@ public final class Applicant {
         reasons.add(member + ": " + refusal);
         kind = Kind.UNAVAILABLE;
       } catch (IOException e) {
-        reasons.add(
-            "%s: %s; check that a server runs there and that its port is open"
-                .formatted(member, Objects.requireNonNullElse(e.getMessage(), "it hung up")));
+        if (e instanceof ConnectException refused) {
+          unreached.add(refused);
+        }
+        reasons.add(member + ": " + e.getMessage());
         kind = Kind.UNAVAILABLE;
       } catch (GeneralSecurityException e) {
         reasons.add(member + ": " + e.getMessage());
       }
     }
-    throw new ControlException(
-        kind, "cannot get a certificate from " + String.join("; nor from ", reasons));
+    String message = "cannot get a certificate from " + String.join("; nor from ", reasons);
+    throw unreached.isEmpty() || unreached.size() < members.size()
+        ? new ControlException(kind, message)
+        : new ControlException(kind, message, unreached.get(0));
   }
 }

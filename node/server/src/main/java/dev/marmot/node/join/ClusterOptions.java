@@ -16,7 +16,8 @@ public final class ClusterOptions {
           + "|key-reserve|inserted-twice|inline-limit|large-transactions|apply-wait-millis|verify-every"
           + "|version-dependent-tables|max-.*|feed.*|proxy.*|exec-(grace|startup|health.*)";
 
-  private static final String REQUIRED = "db-path|data-dir|exec|exec-before|load-extension";
+  private static final String REQUIRED =
+      "db-path|data-dir|exec|exec-before|exec-stop|load-extension";
 
   /** These reach another server only through the command that the operator copies. */
   private static final String COPIED =

@@ -5,12 +5,12 @@ import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.proto.v1.EnrollReply;
 import dev.marmot.proto.v1.EnrollRequest;
-import dev.marmot.raft.Failures;
 import dev.marmot.raft.NetworkFaults;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
@@ -19,14 +19,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
 
 /**
@@ -37,6 +40,9 @@ import javax.net.ssl.SSLSocket;
 final class JoinChannel {
   /** As long as a node's greeting, so that a node without tokens refuses it at once. */
   private static final byte[] GREETING = "Join v1 \r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+
+  /** A member hangs up on a slow exchange, at the earliest after this time. That is no refusal. */
+  private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(5);
 
   private static final int CONNECT_MILLIS = 3_000;
   private static final int REPLY_MILLIS = 12_000;
@@ -60,43 +66,68 @@ final class JoinChannel {
       return socket;
     } catch (IOException e) {
       socket.close();
-      throw NetworkFaults.unresolved(e)
-          ? new IOException(NetworkFaults.unknownHost(member.host()), e)
-          : e;
+      ConnectException failure =
+          new ConnectException(
+              NetworkFaults.unresolved(e)
+                  ? NetworkFaults.unknownHost(member.host())
+                  : e.getMessage() + "; check that a server runs there and that its port is open");
+      failure.initCause(e);
+      throw failure;
     }
   }
 
   /**
    * Sends a request.
    *
+   * @throws ConnectException if nothing accepts the connection
    * @throws IOException if another attempt may succeed
    * @throws GeneralSecurityException if no member of the pinned cluster is there; nothing was sent
    */
   static Answer ask(Address member, String pin, EnrollRequest request)
       throws IOException, GeneralSecurityException {
-    try (Socket socket = connect(member)) {
+    long began = System.nanoTime();
+    Socket socket = connect(member);
+    try (socket) {
       socket.getOutputStream().write(GREETING);
-      SSLContext context = Authorities.context(Optional.empty(), Optional.of(pinned(socket, pin)));
+      SSLContext context =
+          Authorities.context(Optional.empty(), Optional.of(pinned(socket, pin, began)));
       SSLSocket tls =
           (SSLSocket) context.getSocketFactory().createSocket(socket, null, member.port(), false);
-      try {
-        shakeHands(tls);
-      } catch (SSLHandshakeException e) {
-        throw new IOException(
-            "TLS failed (%s); check the clocks of both servers".formatted(Failures.reason(e)), e);
-      }
+      shakeHands(tls);
       write(tls, request.toByteArray());
       return new Answer(
           EnrollReply.parseFrom(read(tls, MOST_REPLY_BYTES)), member, socket.getLocalAddress());
+    } catch (IOException e) {
+      throw new IOException(explain(e), e);
     }
   }
 
-  private static Authorities pinned(Socket socket, String pin)
+  /** Java reports a connection that merely broke as a failure of TLS, too. */
+  private static String explain(IOException failure) {
+    String text =
+        "it accepted the connection, but the exchange broke off (%s); one of the two servers may be overloaded or restarting, so try again";
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertificateExpiredException
+          || cause instanceof CertificateNotYetValidException) {
+        return "its certificate is not valid now (%s); check the clocks of both servers"
+            .formatted(cause.getMessage());
+      }
+      if (cause instanceof CertificateException) {
+        text = "its certificate is not trusted (%s); check tls-cert and tls-ca on that server";
+      }
+    }
+    return text.formatted(Objects.requireNonNullElse(failure.getMessage(), "it hung up"));
+  }
+
+  private static Authorities pinned(Socket socket, String pin, long began)
       throws IOException, GeneralSecurityException {
     byte[] authority;
     try {
       authority = read(socket, MOST_UNTRUSTED_BYTES);
     } catch (EOFException | ProtocolException e) {
+      if (e instanceof EOFException && System.nanoTime() - began >= MEMBER_TIMEOUT.toNanos()) {
+        throw e;
+      }
       throw new CertificateException(
           "it accepts no join tokens; give the Raft address of a server, not a witness, that was set up with `marmot init` or `marmot join`",
           e);

@@ -39,6 +39,9 @@ public final class Introduction {
   private static final Duration DONOR = Duration.ofMinutes(10);
   private static final int ATTEMPTS = 6;
 
+  /** For a joining node whose calls time out, as on a busy machine. */
+  private static final int SLOW_ATTEMPTS = 24;
+
   private final NodeId self;
   private final Trust trust;
 
@@ -65,7 +68,9 @@ public final class Introduction {
    */
   public DescribeReply describe(Address member, int node, int joining) throws IOException {
     IOException last = new IOException("not asked");
-    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+    boolean slow = false;
+    for (int attempt = 0; attempt < (slow && joining > 0 ? SLOW_ATTEMPTS : ATTEMPTS); attempt++) {
+      long began = System.nanoTime();
       try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
         DescribeRequest request =
             DescribeRequest.newBuilder()
@@ -84,10 +89,14 @@ public final class Introduction {
         Thread.currentThread().interrupt();
         throw new IOException("interrupted", e);
       }
+      slow |= System.nanoTime() - began >= CALL.toNanos();
     }
     throw new IOException(
-        "cannot join through %s: %s; give the raft address (bind or advertise) of a running member"
-            .formatted(member, last.getMessage()),
+        "cannot join through %s: %s; %sgive the raft address (bind or advertise) of a running member"
+            .formatted(
+                member,
+                last.getMessage(),
+                slow ? "try again if either server is overloaded, or " : ""),
         last);
   }
 

@@ -1,0 +1,82 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.RestorePoint;
+import dev.marmot.node.archive.Retrieval;
+import dev.marmot.node.units.Lists;
+import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.db.DatabaseFileException;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.doctor.Doctor;
+import dev.marmot.sqlite.doctor.FileVerdict;
+import dev.marmot.sqlite.doctor.Report;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The value of {@code --writers} that {@code init} chooses for a database. Immutable. */
+record WritersChoice(String writers, String reason) {
+  static final WritersChoice NO_TABLES = new WritersChoice("all", "there are no tables yet");
+
+  /** Empty unless Marmot runs an application or is its proxy. */
+  static Optional<WritersChoice> application(Map<String, String> options) {
+    return Stream.of("exec", "proxy")
+        .filter(options::containsKey)
+        .findFirst()
+        .map(
+            name ->
+                new WritersChoice(
+                    "primary",
+                    "an application under --" + name + " may expect to be the only one"));
+  }
+
+  /**
+   * @param tables how the reason names those that need one writer
+   */
+  static WritersChoice of(FileVerdict verdict, String tables, Map<String, String> options) {
+    return verdict.singleWriter()
+        ? new WritersChoice("primary", "of " + tables)
+        : application(options)
+            .orElse(
+                new WritersChoice(
+                    "all", "no table numbers its own rows or keeps counts by triggers"));
+  }
+
+  /**
+   * Examines a temporary copy on the database's volume. The node restores later, perhaps as another
+   * user.
+   */
+  static WritersChoice of(Archive store, Path database, Map<String, String> options) {
+    Path volume =
+        Stream.iterate(database, path -> path.resolveSibling(""))
+            .filter(Files::isDirectory)
+            .findFirst()
+            .orElseThrow();
+    try {
+      Path scratch = Files.createTempDirectory(volume, "marmot-init-");
+      try {
+        Path copy = scratch.resolve("restored.db");
+        var unused = new Retrieval(store, step -> {}).restore(RestorePoint.NEWEST, copy);
+        Report report =
+            new Doctor(TablePatterns.of(Lists.parse(options.getOrDefault("exclude", ""))), true)
+                .examine(copy);
+        return of(
+            FileVerdict.of(database.toString(), report, false),
+            "the tables in the store, as `marmot doctor` explains",
+            options);
+      } finally {
+        FileTrees.delete(scratch);
+      }
+    } catch (IOException | SqliteReplicationException | DatabaseFileException e) {
+      // Only the node's service may have the store's credentials.
+      return new WritersChoice(
+          "all",
+          "the store's tables cannot be checked (%s); run `marmot doctor` once the node is ready"
+              .formatted(e.getMessage()));
+    }
+  }
+}
