@@ -389,18 +389,32 @@
                     <exclude>org/wildfly/common/ref/*</exclude>
                     <exclude>org/wildfly/common/rpc/*</exclude>
                     <!-- Classes that none in use refers to. -->
+                    <exclude>com/google/api/HttpBody*</exclude>
+                    <exclude>com/google/common/base/CaseFormat*</exclude>
                     <exclude>com/google/common/base/Finalizable*</exclude>
+                    <exclude>com/google/common/collect/*ClassToInstanceMap*</exclude>
+                    <exclude>com/google/common/collect/*ImmutableTable*</exclude>
+                    <exclude>com/google/common/collect/AbstractTable*</exclude>
+                    <exclude>com/google/common/collect/EnumMultiset*</exclude>
+                    <exclude>com/google/common/collect/TableCollectors*</exclude>
+                    <exclude>com/google/common/collect/TreeBasedTable*</exclude>
                     <exclude>com/google/common/io/File*</exclude>
                     <exclude>com/google/common/io/TempFileCreator*</exclude>
+                    <exclude>com/google/common/math/*Stats*</exclude>
+                    <exclude>com/google/common/math/BigIntegerMath*</exclude>
                     <exclude>com/google/common/primitives/Doubles*</exclude>
                     <exclude>com/google/common/primitives/Floats*</exclude>
                     <exclude>com/google/common/util/concurrent/*RateLimiter*</exclude>
                     <exclude>com/google/common/util/concurrent/Atomic*</exclude>
+                    <exclude>com/google/common/util/concurrent/ExecutionSequencer*</exclude>
+                    <exclude>com/google/common/util/concurrent/Monitor*</exclude>
                     <exclude>com/google/protobuf/*Int??Value*</exclude>
                     <exclude>com/google/protobuf/Api*</exclude>
                     <exclude>com/google/protobuf/B*Value*</exclude>
                     <exclude>com/google/protobuf/DoubleValue*</exclude>
                     <exclude>com/google/protobuf/Enum*</exclude>
+                    <exclude>com/google/protobuf/Field$*</exclude>
+                    <exclude>com/google/protobuf/Field.class</exclude>
                     <exclude>com/google/protobuf/FieldMask*</exclude>
                     <exclude>com/google/protobuf/FloatValue*</exclude>
                     <exclude>com/google/protobuf/ListValue*</exclude>
@@ -409,12 +423,18 @@
                     <exclude>com/google/protobuf/Option*</exclude>
                     <exclude>com/google/protobuf/SourceContext*</exclude>
                     <exclude>com/google/protobuf/StringValue*</exclude>
+                    <exclude>com/google/protobuf/Type$*</exclude>
+                    <exclude>com/google/protobuf/Type.class</exclude>
                     <exclude>com/google/protobuf/Value*</exclude>
                     <exclude>io/grpc/InternalChannelz*</exclude>
                     <exclude>io/grpc/LoadBalancer*</exclude>
+                    <exclude>io/grpc/Tls*Credentials*</exclude>
+                    <exclude>io/micrometer/core/instrument/binder/logging/Log4j2*</exclude>
                     <exclude>io/micrometer/core/instrument/logging/*</exclude>
+                    <exclude>io/micrometer/core/util/internal/logging/*</exclude>
                     <exclude>io/micrometer/registry/otlp/**/metrics/Sdk*</exclude>
                     <exclude>io/micrometer/registry/otlp/**/metrics/internal/state/*</exclude>
+                    <exclude>io/nats/client/support/JwtUtils*</exclude>
                     <exclude>io/netty/channel/ManualIoEventLoop*</exclude>
                     <exclude>io/netty/handler/codec/compression/*Decompressor*</exclude>
                     <exclude>io/netty/handler/codec/http/ReadOnly*</exclude>
@@ -424,12 +444,17 @@
                     <exclude>io/netty/handler/codec/http2/HttpConversionUtil*</exclude>
                     <exclude>io/netty/handler/ssl/util/*SelfSigned*</exclude>
                     <exclude>io/netty/handler/traffic/GlobalChannel*</exclude>
+                    <exclude>io/netty/util/NetUtilSubstitutions*</exclude>
                     <exclude>io/netty/util/collection/Byte*</exclude>
+                    <exclude>io/netty/util/collection/CharCollections*</exclude>
                     <exclude>io/netty/util/collection/Long*</exclude>
                     <exclude>io/netty/util/collection/Short*</exclude>
+                    <exclude>io/netty/util/concurrent/UnorderedThreadPool*</exclude>
+                    <exclude>io/vertx/core/parsetools/impl/JsonParserImpl*</exclude>
                     <exclude>org/HdrHistogram/HistogramLog*</exclude>
                     <exclude>org/snakeyaml/engine/v2/emitter/*</exclude>
                     <exclude>org/snakeyaml/engine/v2/representer/*</exclude>
+                    <exclude>org/snakeyaml/engine/v2/serializer/Serializer*</exclude>
                     <!-- Annotations that only compilers read. -->
                     <exclude>android/annotation/**</exclude>
                     <exclude>javax/annotation/**</exclude>
