@@ -22,7 +22,7 @@ SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
 MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
              "WholeTransactionsTest,ConstraintRacesTest")
-NEEDS_HISTORY = ("git cat-file -e '1ab7b357^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
+NEEDS_HISTORY = ("git cat-file -e '0d202c14^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
 PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
 
@@ -116,7 +116,8 @@ CHECKS = (
           [Run(CI, 45, "bootstrap overrun"), Run(CAMPAIGNS, 900)]),
     Check("upgrade", "upgrades from the earlier releases, which it builds from the Git history",
           NEEDS_HISTORY + harness("upgrading.main"), [*CLUSTER, program("zstd")],
-          [Run(CI, 150, "1ab7b357"), Run(EXTENDED, 240, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
+          [Run(CI, 210, "0d202c14 all primary directory"), Run(EXTENDED, 150, "0d202c14 long-names"),
+           Run(EXTENDED, 150, "1ab7b357"), Run(EXTENDED, 240, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("setup", "init and join from the manual, as an ordinary user of the archive on four servers",
           harness("setting_up"), [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3")],
           [Run(CI, 120, "database directory"), Run(EXTENDED, 240, "database-witness directory-witness")]),

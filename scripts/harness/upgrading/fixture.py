@@ -6,6 +6,7 @@ import subprocess
 import zipfile
 
 from ..cluster import Cluster, new_nodes
+from . import stopped_directory, stopped_setup
 from .stopped import LARGE, Listing, StoppedCluster
 from .stopped_modes import StoppedPrimary, StoppedWriters
 
@@ -32,6 +33,16 @@ def write_mode(home: str, old: str, writers: str, target: str) -> None:
         stopped.make()
     pathlib.Path(home, "expected.json").write_text(json.dumps(stopped.expected, indent=1), "utf-8")
     _pack(home, stopped.listings, target)
+
+
+def write_tree(home: str, old: str, is_setup: bool, target: str) -> None:
+    """Stores state directories or a cluster with --data-dir. Their links, permissions and times need a tar file."""
+    root = pathlib.Path(home)
+    state = stopped_setup if is_setup else stopped_directory
+    state.make(root, old)
+    parts = sorted(path.relative_to(root) for name in state.PARTS for path in root.glob(name))
+    subprocess.run(["tar", "--format=posix", "--exclude=in_use.lock", "-I", "zstd -19", "-cf", os.path.abspath(target),
+                    *parts], cwd=home, check=True)
 
 
 def _pack(home: str, listings: dict[int, Listing], target: str) -> None:

@@ -61,7 +61,7 @@ class Load:
         key = db.execute(f"INSERT INTO post(token, body) VALUES({token}, 'new')").lastrowid
         statements = [f"INSERT INTO comment VALUES({token}, {key})",
                       f"UPDATE post SET body='edited' WHERE token={previous}"]
-        # 1.0.0 drops all before-images when it renumbers a row, and then loses increments without any upgrade.
+        # 1ab7b357 drops all before-images when it renumbers a row, and then loses increments without any upgrade.
         if self.has_primary or self.node.number == 2:
             statements.append(f"INSERT INTO event VALUES({token})")
         if count % 3 == 0:

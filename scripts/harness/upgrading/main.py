@@ -7,11 +7,13 @@ from pathlib import Path
 
 from .. import command
 from ..node import SCRIPTS
-from . import fixture, format_one, rolling, rolling_modes
+from . import fixture, format_one, rolling, rolling_directory, rolling_modes
 
 # By the format that each writes.
-RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357"}
-MODES = ("all", "primary")
+RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14"}
+# By format, from the first that has modes.
+SCENARIOS = {3: ["all", "primary"], 4: ["all", "primary", "directory", "long-names"]}
+FIXTURES = {3: ["all", "primary"], 4: ["all", "primary", "directory", "init"]}
 
 
 def build(commit: str, folder: str) -> str:
@@ -37,24 +39,37 @@ def _format(commit: str) -> int:
     raise RuntimeError(f"{commit} follows no release: name one of {', '.join(RELEASES.values())} or a later commit")
 
 
+def _roll(scenario: str, home: str, old: str) -> None:
+    print(f" scenario {scenario}", flush=True)
+    if scenario == "directory":
+        rolling_directory.check(home, old)
+    elif scenario == "long-names":
+        rolling_directory.check_long_names(home, old)
+    else:
+        rolling_modes.check(home, old, has_primary=scenario == "primary")
+
+
 def _run(commit: str, home: str, options: argparse.Namespace) -> None:
     stored = _format(commit)
-    if stored < 3 and options.writers:
-        raise RuntimeError(f"{commit} has format {stored}, which has no modes: omit --writers")
+    known = (FIXTURES if options.fixture else SCENARIOS).get(stored, [])
+    names = options.names or known
+    if unknown := set(names) - set(known):
+        raise RuntimeError(f"{commit} has no {', '.join(unknown)}: name {' or '.join(known) or 'only the commit'}")
     os.makedirs(home)
     old = options.launcher or build(commit, os.path.join(home, "old"))
     if options.fixture and stored < 3:
         fixture.write(home, old, stored == 1, options.fixture)
+    elif options.fixture and names[0] in ("directory", "init"):
+        fixture.write_tree(home, old, names[0] == "init", options.fixture)
     elif options.fixture:
-        fixture.write_mode(home, old, options.writers or "all", options.fixture)
+        fixture.write_mode(home, old, names[0], options.fixture)
     elif stored == 1:
         format_one.check(home, old)
     elif stored == 2:
         rolling.check(home, old)
     else:
-        for writers in [options.writers] if options.writers else MODES:
-            print(f" with --writers {writers}", flush=True)
-            rolling_modes.check(os.path.join(home, writers), old, has_primary=writers == "primary")
+        for name in names:
+            _roll(name, os.path.join(home, name), old)
 
 
 def main() -> None:
@@ -62,14 +77,15 @@ def main() -> None:
     parser = command.parser("check upgrade", f"""\
 Builds an earlier release, runs three nodes of it, and upgrades them to this version: from format 1 ({RELEASES[1]})
 after all have stopped, otherwise one by one while applications write. Without a commit, checks every release.
-Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict or rejected row was lost.""")
+Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or acknowledged file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("--writers", choices=MODES, help="from format 3 on: only this mode; a fixture defaults to all")
+    parser.add_argument("names", nargs="*", help=f"from format 3 on, only these of {', '.join(SCENARIOS[4])};"
+                                                 f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()
-    if (options.launcher or options.fixture or options.writers) and not options.commit:
-        parser.error("--launcher, --writers and --fixture need a commit")
+    if (options.launcher or options.fixture) and not options.commit:
+        parser.error("--launcher and --fixture need a commit")
     with command.folder(options.dir, "upgrade") as folder:
         for commit in [options.commit] if options.commit else RELEASES.values():
             print(f"from {commit}", flush=True)

@@ -25,6 +25,13 @@ def expect_formats(node: Node, wanted: str) -> None:
         expect(f"{node.name} reports format", _formats(node), wanted)
 
 
+def expect_newest_format(nodes: list[Node]) -> None:
+    """Waits until the upgraded nodes use their newest format."""
+    newest = nodes[0].status()["members"][0]["supportedFormat"]
+    for node in nodes:
+        expect_formats(node, f"{newest} of {[newest] * len(nodes)}")
+
+
 def kill_first_start(node: Node, file: str) -> None:
     """Starts this version, and kills it soon after it replaces a file that it writes when it opens the database."""
     node.launcher = LAUNCHER

@@ -1,4 +1,4 @@
-"""The upgrade from format 3: one node after the other under load, with default options or with a primary."""
+"""The upgrade from format 3 or later: one node after the other under load, with default options or with a primary."""
 import contextlib
 import json
 import os
@@ -10,7 +10,7 @@ from ..node import Node, wait
 from . import load
 from .oracle import Oracle, rows
 from .primary import make_primary
-from .rolling import SCHEMA, expect_formats, kill_first_start
+from .rolling import SCHEMA, expect_newest_format, kill_first_start
 from .stopped import await_newest_format, barrier
 
 Loads = dict[Node, load.Load]
@@ -72,7 +72,7 @@ def _expect_losers(node: Node, wanted: list[str]) -> None:
 
 
 def check(home: str, old: str, has_primary: bool) -> None:
-    """old: the launcher of a release of format 3."""
+    """old: the launcher of a release of format 3 or later."""
     one, _, three = nodes = new_nodes(home, 3, *(["--writers=primary"] if has_primary else []))
     oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA)
     for node in nodes:
@@ -89,9 +89,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
                 _upgrade_primaries(cluster, loads)
             else:
                 _upgrade_writers(cluster, loads, oracle)
-            newest = one.status()["members"][0]["supportedFormat"]
-            for node in nodes:
-                expect_formats(node, f"{newest} of {[newest] * 3}")
+            expect_newest_format(nodes)
             if not has_primary:
                 _await_large_blocks(loads)
             loads[three].await_commits(20)
@@ -100,7 +98,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
         print(f"  the applications committed {len(commits)} transactions", flush=True)
         for node in nodes:
             barrier(node)
-        # Not under load: in 1.0.0, a migration makes the pending updates of every table overwrite whole rows.
+        # Not under load: in 1ab7b357, a migration makes the pending updates of every table overwrite whole rows.
         oracle.write(three, "ALTER TABLE item ADD COLUMN added DEFAULT 'after the upgrade'")
         barrier(three)
         oracle.check(nodes)

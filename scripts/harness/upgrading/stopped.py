@@ -37,7 +37,7 @@ def barrier(node: Node) -> None:
 
 
 def await_newest_format(nodes: list[Node]) -> None:
-    """A new cluster of 1.0.0 can be ready while it still uses format 2, in which it refuses a merge policy."""
+    """A new cluster of 1ab7b357 can be ready while it still uses format 2, in which it refuses a merge policy."""
     def switched(node: Node) -> bool:
         status = node.status()
         return bool(status["clusterFormat"] == max(member.get("supportedFormat", 0) for member in status["members"]))

@@ -1,4 +1,4 @@
-"""Has a release of format 3 stop in the states that a migration could lose, in each mode.
+"""Has a release of format 3 or later stop in the states that a migration could lose, in each mode.
 
 A value that begins with "lost" must end in the conflict log.
 """
@@ -35,7 +35,7 @@ RULES = "counter post.views; overwrite name; group account.email,owner"
 
 
 def _bulk(label: str) -> str:
-    """Inserts more rows than a key block holds, each with a child."""
+    """Inserts more rows than a key block of format 3 holds, each with a child."""
     return f"""{NUMBERS.format(20)} INSERT INTO ticket(title) SELECT '{label} '||i FROM n;
                INSERT INTO reply SELECT title, id FROM ticket WHERE title LIKE '{label} %';"""
 
@@ -139,23 +139,26 @@ class StoppedWriters(_Stopped):
 
     def _leave_three_behind(self) -> None:
         majority = self.one, self.two
-        later = """UPDATE post SET title='shadows', views=views+30 WHERE id IN (4, 5);
+        # From format 4 on, the earlier of two equal UNIQUE values wins.
+        loser = 3 if self.one.status()["clusterFormat"] >= 4 else 1
+        owner = {1: "wins", 3: "wins", loser: "lost its email"}
+        later = f"""UPDATE post SET title='shadows', views=views+30 WHERE id IN (4, 5);
                    DELETE FROM post WHERE id=6;
                    UPDATE name SET v='shadows' WHERE c=5;
-                   INSERT OR REPLACE INTO account VALUES(101, 'taken', 'wins');
+                   INSERT OR {"IGNORE" if loser == 3 else "REPLACE"} INTO account VALUES(101, 'taken', '{owner[3]}');
                    INSERT INTO event VALUES('shadows a row')"""
         with _transaction(self.three, later):
-            self._commit(self.three, """UPDATE post SET body='merged in the shadow', views=views+10 WHERE id=4;
+            self._commit(self.three, f"""UPDATE post SET body='merged in the shadow', views=views+10 WHERE id=4;
                                         UPDATE post SET title='lost shadowed column' WHERE id=5;
                                         UPDATE post SET title='lost to an unsent delete' WHERE id=6;
                                         UPDATE name SET v='lost shadowed row' WHERE c=5;
-                                        INSERT INTO account VALUES(100, 'taken', 'lost its email');
+                                        INSERT INTO account VALUES(100, 'taken', '{owner[1]}');
                                         INSERT INTO event VALUES('is shadowed')""")
             for node in majority:
                 node.pause()
         self.oracle.expect(later)
         self.expected["lost"] += ["post OVERWRITTEN 1 lost shadowed column", "post DELETED 1 lost to an unsent delete",
-                                  "name OVERWRITTEN 1 lost shadowed row", "account DISPLACED 1 lost its email"]
+                                  "name OVERWRITTEN 1 lost shadowed row", f"account DISPLACED {loser} lost its email"]
         wait(lambda: self.three.status()["parkedRows"] and self.three.status()["changeSetsInFlight"],
              "node 3 to defer a row and to propose its own", 30)
         self.listings[3] = listing(self.three)

@@ -43,6 +43,7 @@ record ObservedSurface(
       case "metrics" -> metrics(rest);
       case "start" -> cluster.start(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
       case "resume" -> cluster.resume(Integer.parseInt(rest));
+      case "token" -> token(rest);
       case "sql" -> cluster.sql(Integer.parseInt(rest.substring(0, 1)), rest.substring(2));
       case "concurrently" -> concurrently(rest);
       case "write" -> write(rest.split(" ", 2));
@@ -156,6 +157,20 @@ record ObservedSurface(
       cluster.sql(1, sql.replace("$id", "1"));
       statement.executeUpdate("COMMIT");
     }
+  }
+
+  /** Saves a new join token in the file {@code token}. */
+  private void token(String pane) throws IOException, InterruptedException {
+    String reply =
+        cluster
+            .send(
+                "POST",
+                pane + "/api/v1/tokens/create",
+                List.of(),
+                HttpResponse.BodyHandlers.ofString())
+            .body();
+    Files.writeString(
+        directory.resolve("token"), reply.replaceFirst("(?s).*\"token\" : \"([^\"]+).*", "$1"));
   }
 
   private void write(String[] nameAndText) throws IOException {

@@ -66,6 +66,22 @@ final class StoredCluster {
     }
   }
 
+  /** Unpacks a fixture that has links, permissions and times. */
+  static void untar(String name, Path home) throws IOException, InterruptedException {
+    Path tar = home.resolve("fixture.tar");
+    try (InputStream packed =
+        new ZstdInputStream(
+            StoredCluster.class.getResourceAsStream("/releases/" + name + ".tar.zst"))) {
+      Files.copy(packed, tar);
+    }
+    Process process =
+        new ProcessBuilder("tar", "-xpf", tar.toString(), "-C", home.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+  }
+
   private static byte[] largeRow() throws NoSuchAlgorithmException {
     MessageDigest digest = MessageDigest.getInstance("SHA-256");
     ByteArrayOutputStream row = new ByteArrayOutputStream();

@@ -34,14 +34,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clusters that 1.0.0 wrote reach the rows that their applications' statements give on a plain
- * file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
+ * Clusters that 1ab7b357 and 0d202c14 wrote reach the rows that their applications' statements give
+ * on a plain file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
  */
-final class StoredFormatThreeTest {
+final class StoredModesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
@@ -73,9 +74,10 @@ final class StoredFormatThreeTest {
     nodes.values().parallelStream().forEach(RunningNode::close);
   }
 
-  @Test
-  void writers_keepUnsentCommitsAndConflicts_andGoOnMerging() throws Exception {
-    StoredCluster cluster = new StoredCluster(home, "format-3-all");
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void writers_keepUnsentCommitsAndConflicts_andGoOnMerging(int format) throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-" + format + "-all");
     NODES.forEach(node -> start(cluster, node, Map.of()));
 
     assertNothingIsLost(cluster);
@@ -84,9 +86,10 @@ final class StoredFormatThreeTest {
     assertNothingIsLost(cluster);
   }
 
-  @Test
-  void thePrimary_keepsItsUnsentCommits_andTheDeposedOneRollsBack() throws Exception {
-    StoredCluster cluster = new StoredCluster(home, "format-3-primary");
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void thePrimary_keepsItsUnsentCommits_andTheDeposedOneRollsBack(int format) throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-" + format + "-primary");
     // The mode comes from the files. Another winner of the election would roll node 1 back.
     start(cluster, 1, Map.of());
     start(cluster, 2, Map.of("candidate", "never"));
@@ -160,7 +163,7 @@ final class StoredFormatThreeTest {
     StoredCluster.assertListed(listing, "conflicts", log);
     int stored = new JsonObject(Files.readString(listing)).getJsonArray("conflicts").size();
     List<ConflictEntry> entries = log.getConflictsList();
-    // 1.0.0 logged two of the losses twice. This version must add each further loss once.
+    // 1ab7b357 logged two of the losses twice. This version must add each further loss once.
     Stream<String> old = losses(entries.subList(0, stored)).distinct();
     assertThat(Stream.concat(old, losses(entries.subList(stored, entries.size()))))
         .as("conflicts of node " + node)
@@ -171,7 +174,7 @@ final class StoredFormatThreeTest {
   private static Stream<String> losses(List<ConflictEntry> entries) {
     return entries.stream()
         .filter(it -> !(it.getReason().equals("RENUMBERED") && RENUMBERED.contains(it.getTable())))
-        .map(StoredFormatThreeTest::describe);
+        .map(StoredModesTest::describe);
   }
 
   /** The table, the reason, the losing node, and the lost value or else the key. */

@@ -1,0 +1,89 @@
+"""Upgrades of a cluster with --data-dir, one node after the other."""
+import itertools
+import os
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+from ..command import expect
+from ..node import LAUNCHER, wait
+from .directory import DirectoryCluster, DirectoryNode
+from .primary import make_primary, serves
+from .rolling import expect_newest_format
+from .stopped import barrier
+
+LONG_FILE, LONG_FOLDER = "f" * 250, "d" * 250
+
+
+def _upgrade(node: DirectoryNode) -> None:
+    node.stop()
+    node.launcher = LAUNCHER
+    node.start()
+
+
+def _upload_until(cluster: DirectoryCluster, stop: threading.Event) -> None:
+    for count, node in enumerate(itertools.cycle(cluster.nodes)):
+        if stop.wait(0.02):  # leaves CPU time for the node that starts
+            return
+        cluster.upload(node, f"{count % 7}/{count}")
+
+
+def _serve_from(cluster: DirectoryCluster, node: DirectoryNode) -> None:
+    make_primary(cluster.nodes, node)
+    wanted = len(cluster.acknowledged) + 20
+    wait(lambda: len(cluster.acknowledged) >= wanted, f"uploads on {node.name}", 60)
+
+
+def _correct_owner(cluster: DirectoryCluster, primary: DirectoryNode, path: str) -> None:
+    """The manual's step after the upgrade. Only root can give a file away."""
+    owner = (4321, 4322) if os.geteuid() == 0 else (os.geteuid(), os.getegid())
+    os.chown(primary.data / path, *owner)
+    primary.data.chmod(0o751)
+    barrier(primary)
+    for node in cluster.nodes:
+        barrier(node)
+        file = (node.data / path).stat()
+        expect(f"an owner and the directory's permissions on {node.name}",
+               f"{(file.st_uid, file.st_gid)} {node.data.stat().st_mode & 0o777:o}", f"{owner} 751")
+
+
+def check(home: str, old: str) -> None:
+    """Each node is stopped as the primary, and is the primary again once upgraded: both versions follow each other."""
+    stop = threading.Event()
+    with DirectoryCluster(home, old) as cluster, ThreadPoolExecutor(1) as thread:
+        one, _, three = cluster.nodes
+        cluster.start()
+        cluster.store(one, "first")
+        load = thread.submit(_upload_until, cluster, stop)
+        try:
+            for node in cluster.nodes:
+                _serve_from(cluster, node)
+                _upgrade(node)
+                cluster.await_ready()
+                _serve_from(cluster, node)
+            expect_newest_format(cluster.nodes)
+            _serve_from(cluster, three)
+        finally:
+            stop.set()
+            load.result()
+        cluster.check()
+        _correct_owner(cluster, three, "first")
+
+
+def check_long_names(home: str, old: str) -> None:
+    """Format 4's release stops at a name of 250 bytes: its standbys at such a folder, its primary at such a file."""
+    with DirectoryCluster(home, old) as cluster:
+        one = cluster.nodes[0]
+        cluster.start()
+        make_primary(cluster.nodes, one)
+        for path in "before", f"{LONG_FOLDER}/inside", "after":
+            cluster.store(one, path)
+        if cluster.upload(one, LONG_FILE):
+            raise RuntimeError("this release stores long names, so it has nothing to recover from")
+        wait(lambda: not any(node.ready() or serves(node) for node in cluster.nodes), "all nodes to fail", 60)
+        print("  no node is ready", flush=True)
+        for node in reversed(cluster.nodes):
+            _upgrade(node)
+        cluster.await_ready(limit=90)
+        expect_newest_format(cluster.nodes)
+        cluster.store(one, LONG_FILE)
+        cluster.check()
