@@ -123,6 +123,16 @@ final class Availability implements Served {
         || supervised.filter(it -> it.state() != Supervisor.State.STOPPED).isPresent();
   }
 
+  /** Pauses the application, if one runs, and returns what resumes it. Thread-safe. */
+  Runnable pauseApplication() {
+    return supervised.map(Supervisor::pause).orElse(() -> {});
+  }
+
+  /** The ids of the application's processes. Thread-safe. */
+  List<Long> applicationProcesses() {
+    return supervised.map(Supervisor::processes).orElse(List.of());
+  }
+
   @Override
   public List<String> warnings() {
     return Stream.of(obstacle().map(List::of), supervised.map(Supervisor::warnings))

@@ -11,30 +11,41 @@ import java.util.Set;
  * The application that this node supervises. Immutable.
  *
  * @param command a shell command line; may hold secrets
- * @param grace how long the application may take to exit at a handover or shutdown
+ * @param stop a command line that stops what signals do not reach; may hold secrets
+ * @param grace how long the application may take to exit; empty for the defaults
  * @param passed variables that the application gets although they are Marmot's
  * @param health empty if only its process is watched
  * @param release names the application's version, which is tried before this node is ready
  */
 public record ExecConfig(
     String command,
-    Duration grace,
+    Optional<String> stop,
+    Optional<Duration> grace,
     Set<String> passed,
     Optional<HealthConfig> health,
     Optional<String> release) {
   /** The option that holds the command. */
   public static final String OPTION = "exec";
 
+  /** How long a healthy application may take to exit at a handover or shutdown. */
+  public static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
+
   private static final String BEFORE = "exec-before";
+  private static final String STOP = "exec-stop";
 
   /** The options that hold a command line. */
-  static final Set<String> COMMANDS = Set.of(OPTION, BEFORE);
+  static final Set<String> COMMANDS = Set.of(OPTION, BEFORE, STOP);
 
-  private static final Duration DEFAULT_GRACE = Duration.ofSeconds(5);
+  private static final Duration UNHEALTHY_GRACE = Duration.ofSeconds(5);
   private static final Duration LONGEST_GRACE = Duration.ofHours(1);
 
   public ExecConfig {
     passed = Set.copyOf(passed);
+  }
+
+  /** The time from the request to stop until SIGKILL. */
+  public Duration grace(boolean healthy) {
+    return grace.orElse(healthy ? DEFAULT_GRACE : UNHEALTHY_GRACE);
   }
 
   static void describe(List<NodeOptions.Option> spec) {
@@ -48,6 +59,11 @@ public record ExecConfig(
         BEFORE,
         "COMMAND",
         "With --data-dir, run this before each start of the application, such as a migration.");
+    NodeOptions.value(
+        spec,
+        STOP,
+        "COMMAND",
+        "Run this to stop an application that signals do not reach, such as a container; also if Marmot is killed.");
     NodeOptions.value(
         spec,
         "exec-grace",
@@ -68,7 +84,7 @@ public record ExecConfig(
 
   static Optional<ExecConfig> read(ConfigValues values, Optional<ProxyConfig> proxy) {
     Optional<HealthConfig> health = HealthConfig.read(values, proxy.map(ProxyConfig::application));
-    Duration grace = values.read("exec-grace", ExecConfig::grace).orElse(DEFAULT_GRACE);
+    Optional<Duration> grace = values.read("exec-grace", ExecConfig::parseGrace);
     Set<String> passed = values.read("exec-env", ExecConfig::names).orElse(Set.of());
     Optional<String> command = values.given(OPTION);
     if (command.filter(text -> text.isEmpty() || text.indexOf(0) >= 0).isPresent()) {
@@ -82,16 +98,20 @@ public record ExecConfig(
     if (before.isPresent() && !DirectoryConfig.isGiven(values)) {
       values.fault(BEFORE, "needs --data-dir; put the command in front of that of --exec", "");
     }
+    Optional<String> stop = values.given(STOP).filter(text -> !text.isEmpty());
+    if (stop.filter(text -> text.indexOf(0) >= 0).isPresent()) {
+      values.fault(STOP, "must be a command line, such as 'docker stop wiki'", "");
+    }
     return command
         .map(text -> before.map(first -> bash(first) + " && exec " + bash(text)).orElse(text))
-        .map(text -> new ExecConfig(text, grace, passed, health, release));
+        .map(text -> new ExecConfig(text, stop, grace, passed, health, release));
   }
 
   private static String bash(String command) {
     return "bash --norc -c '" + command.replace("'", "'\\''") + "'";
   }
 
-  private static Duration grace(String text) {
+  private static Duration parseGrace(String text) {
     Duration grace = Durations.parse(text);
     if (grace.compareTo(LONGEST_GRACE) > 0) {
       throw new IllegalArgumentException("must be at most 1h");
@@ -107,7 +127,7 @@ public record ExecConfig(
     return Set.copyOf(names);
   }
 
-  /** Without the command. */
+  /** Without the commands. */
   @Override
   public String toString() {
     return "ExecConfig[grace=%s, passed=%s]".formatted(grace, passed);

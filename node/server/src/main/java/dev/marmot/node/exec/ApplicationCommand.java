@@ -14,11 +14,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** The command line of the application, and the environment in which it starts. Immutable. */
 public final class ApplicationCommand {
   private static final List<String> TOOLS = List.of("bash", "setsid", "grep");
+  private static final String STOP_SECONDS = "MARMOT_STOP_SECONDS";
 
   /**
    * Waits for the command on its input, so that nothing runs before the watchdog does. Then it
@@ -35,6 +37,7 @@ public final class ApplicationCommand {
   private final ExecConfig config;
   private final NodeId self;
   private final Map<String, String> variables;
+  private final Optional<Path> cgroup;
 
   /**
    * Checks that this system can supervise an application.
@@ -43,6 +46,15 @@ public final class ApplicationCommand {
    * @throws IllegalStateException if it cannot
    */
   public ApplicationCommand(ExecConfig config, NodeId self, Map<String, String> variables) {
+    this(config, self, variables, Cgroup.own());
+  }
+
+  /**
+   * @param cgroup below which each run gets its own; empty to use a subreaper
+   */
+  ApplicationCommand(
+      ExecConfig config, NodeId self, Map<String, String> variables, Optional<Path> cgroup) {
+    this.cgroup = cgroup;
     this.config = config;
     this.self = self;
     this.variables = Map.copyOf(variables);
@@ -70,18 +82,50 @@ public final class ApplicationCommand {
     return config.health();
   }
 
-  Duration grace() {
-    return config.grace();
+  Duration grace(boolean healthy) {
+    return config.grace(healthy);
   }
 
-  /** A process that leads a new session, and waits for {@link #open}. */
-  ProcessBuilder gate(long term) {
+  /**
+   * Starts a process that leads a new session, and waits for {@link #open}.
+   *
+   * @param marker further variables
+   */
+  ProcessSet startGate(long term, Map<String, String> marker)
+      throws IOException, InterruptedException {
+    Optional<ProcessSet> confined =
+        cgroup.isPresent() ? Cgroup.start(cgroup.get(), gate(term, marker)) : Optional.empty();
+    return confined.isPresent() ? confined.get() : ProcessTree.start(() -> gate(term, marker));
+  }
+
+  /** Starts the command of {@code --exec-stop}, if there is one. */
+  Optional<Process> startStopCommand(long term, Duration grace) throws IOException {
+    if (config.stop().isEmpty()) {
+      return Optional.empty();
+    }
+    Process gate = gate(term, Map.of(STOP_SECONDS, Long.toString(grace.toSeconds()))).start();
+    send(gate, config.stop().get());
+    return Optional.of(gate);
+  }
+
+  /** The watchdog needs the application's environment only for the stop command. */
+  void prepareWatchdog(Map<String, String> environment, long term) {
+    if (config.stop().isPresent()) {
+      prepare(environment, term);
+      environment.putAll(Map.of("MARMOT_STOP_COMMAND", config.stop().get(), STOP_SECONDS, "0"));
+    } else {
+      environment.keySet().retainAll(Set.of("PATH"));
+    }
+  }
+
+  private ProcessBuilder gate(long term, Map<String, String> further) {
     String umask = System.getenv().getOrDefault("MARMOT_UMASK", "");
     ProcessBuilder builder =
         new ProcessBuilder("setsid", "bash", "--norc", "-c", GATE, "marmot-exec", umask)
             .redirectOutput(Redirect.INHERIT)
             .redirectError(Redirect.INHERIT);
     prepare(builder.environment(), term);
+    builder.environment().putAll(further);
     return builder;
   }
 
@@ -104,8 +148,12 @@ public final class ApplicationCommand {
 
   /** Lets the gate become the application. */
   void open(Process gate) throws IOException {
+    send(gate, config.command());
+  }
+
+  private static void send(Process gate, String command) throws IOException {
     try (OutputStream input = gate.getOutputStream()) {
-      input.write((config.command() + '\0').getBytes(StandardCharsets.UTF_8));
+      input.write((command + '\0').getBytes(StandardCharsets.UTF_8));
     }
   }
 }

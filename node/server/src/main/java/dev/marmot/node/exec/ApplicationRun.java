@@ -4,14 +4,18 @@ import dev.marmot.node.primary.WriteAccess;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One run of the application: its process group and its watchdog. Confined to the supervisor's
- * thread, except for {@link #signal}.
+ * One run of the application: its processes and its watchdog. Confined to the supervisor's thread,
+ * except for {@link #signal}, {@link #pause} and {@link #pids}.
  */
 final class ApplicationRun {
   /** The watchdog kills this long before the lease ends, which covers its own scheduling delay. */
@@ -22,11 +26,15 @@ final class ApplicationRun {
   private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
   private static final long POLL_MILLIS = 10;
 
-  private final Process process;
+  private final ApplicationCommand command;
+  private final long term;
+  private final ProcessSet processes;
+  private final Pauses pauses;
   private final Watchdog watchdog;
   private final String marker;
   private final WriteAccess access;
   private final long started = System.nanoTime();
+  private Optional<String> stopFailure = Optional.empty();
 
   /** How a run ended. */
   enum Ending {
@@ -37,8 +45,17 @@ final class ApplicationRun {
     WATCHDOG_LOST
   }
 
-  private ApplicationRun(Process process, Watchdog watchdog, String marker, WriteAccess access) {
-    this.process = process;
+  private ApplicationRun(
+      ApplicationCommand command,
+      long term,
+      ProcessSet processes,
+      Watchdog watchdog,
+      String marker,
+      WriteAccess access) {
+    this.command = command;
+    this.term = term;
+    this.processes = processes;
+    this.pauses = new Pauses(processes, watchdog);
     this.watchdog = watchdog;
     this.marker = marker;
     this.access = access;
@@ -54,31 +71,48 @@ final class ApplicationRun {
       throws IOException, InterruptedException {
     String id = UUID.randomUUID().toString();
     String marker = MARKER + "=" + id;
-    ProcessBuilder builder = command.gate(term);
-    builder.environment().put(MARKER, id);
-    Process gate = builder.start();
+    ProcessSet processes = command.startGate(term, Map.of(MARKER, id));
+    ProcessHandle gate = processes.leader();
     Watchdog watchdog = null;
     try {
-      watchdog = Watchdog.start(gate.pid(), marker);
+      watchdog =
+          Watchdog.start(
+              processes, marker, environment -> command.prepareWatchdog(environment, term));
       while (gate.isAlive() && !ProcessTable.livesInGroup(gate.pid(), gate.pid())) {
-        Thread.sleep(1);
+        Thread.sleep(1); // until setsid has run
       }
-      ApplicationRun run = new ApplicationRun(gate, watchdog, marker, access);
+      ApplicationRun run = new ApplicationRun(command, term, processes, watchdog, marker, access);
       run.renewDeadline();
-      command.open(gate);
-      var unused = CompletableFuture.anyOf(gate.onExit(), watchdog.onExit()).thenRun(exited);
+      command.open(processes.child());
+      var unused =
+          CompletableFuture.anyOf(processes.child().onExit(), watchdog.onExit()).thenRun(exited);
       return run;
     } catch (IOException | InterruptedException | RuntimeException e) {
       gate.destroyForcibly();
       if (watchdog != null) {
         watchdog.finish();
       }
+      processes.close();
       throw e;
     }
   }
 
   long pid() {
-    return process.pid();
+    return processes.leader().pid();
+  }
+
+  List<Long> pids() {
+    return processes.pids();
+  }
+
+  /** See {@link Pauses#begin}. */
+  Runnable pause(Consumer<Duration> ended) {
+    return pauses.begin(ended);
+  }
+
+  /** How the stop command failed, after {@link #stop}. */
+  Optional<String> stopFailure() {
+    return stopFailure;
   }
 
   Duration age() {
@@ -86,12 +120,12 @@ final class ApplicationRun {
   }
 
   boolean isIntact() {
-    return process.isAlive() && watchdog.isAlive();
+    return processes.leader().isAlive() && processes.child().isAlive() && watchdog.isAlive();
   }
 
   /** Of the first process, after {@link #stop}; 128 plus the number of a signal that killed it. */
   int exitCode() {
-    return process.isAlive() ? -1 : process.exitValue();
+    return processes.child().isAlive() ? -1 : processes.child().exitValue();
   }
 
   /** Sends a signal to the first process only: workers often take SIGHUP as an order to exit. */
@@ -105,18 +139,27 @@ final class ApplicationRun {
     watchdog.killAt(access.leaseLeft().map(left -> now.plus(left).minus(KILL_MARGIN)));
   }
 
-  /** Signals the group, and kills what remains when the grace period or the lease ends. */
+  /**
+   * Runs the stop command, signals the group, and then the processes that have outlived the group.
+   * Kills what remains when the grace period or the lease ends.
+   */
   Ending stop(String signal, Duration grace) throws InterruptedException {
     long end = System.nanoTime() + grace.toNanos();
+    if (!watchdog.hasExpired()) {
+      runStopCommand(grace, end);
+    }
     watchdog.signalGroup(signal);
-    while (watchdog.isAlive() && groupLives() && System.nanoTime() - end < 0 && !leaseIsOver()) {
-      renewDeadline();
-      Thread.sleep(POLL_MILLIS);
+    waitWhile(() -> watchdog.isAlive() && groupLives(), end);
+    if (!groupLives()) { // until then, a parent may be stopping its children in its own order
+      ProcessTable.handles(pids()).forEach(ProcessHandle::destroy);
+      waitWhile(() -> watchdog.isAlive() && !pids().isEmpty(), end);
     }
     boolean guarded = watchdog.isAlive();
-    boolean lives = groupLives();
-    boolean expired = watchdog.finish() || (lives && leaseIsOver());
+    boolean lives = groupLives() || !pids().isEmpty();
+    boolean cutShort = lives && leaseIsOver();
+    boolean expired = watchdog.finish() || cutShort;
     killRemains();
+    processes.close();
     if (expired) {
       return Ending.LEASE_EXPIRED;
     }
@@ -126,25 +169,58 @@ final class ApplicationRun {
     return lives ? Ending.KILLED : Ending.EXITED;
   }
 
+  /** Unless it succeeds here, the watchdog runs it once more. */
+  private void runStopCommand(Duration grace, long end) throws InterruptedException {
+    try {
+      Process stop = command.startStopCommand(term, grace).orElse(null);
+      if (stop == null) {
+        return;
+      }
+      waitWhile(stop::isAlive, end);
+      if (stop.isAlive()) {
+        stopFailure = Optional.of("did not finish in time");
+        ProcessTable.matching(
+                pid -> pid == stop.pid() || ProcessTable.livesInGroup(pid, stop.pid()))
+            .forEach(ProcessHandle::destroyForcibly);
+      } else if (stop.exitValue() == 0) {
+        watchdog.stopped();
+      } else {
+        stopFailure = Optional.of("exited with code " + stop.exitValue());
+      }
+    } catch (IOException e) {
+      stopFailure = Optional.of("could not be started: " + e.getMessage());
+    }
+  }
+
+  private void waitWhile(BooleanSupplier condition, long end) throws InterruptedException {
+    while (condition.getAsBoolean() && System.nanoTime() - end < 0 && !leaseIsOver()) {
+      renewDeadline();
+      Thread.sleep(POLL_MILLIS); // only a parent is told of an exit
+    }
+  }
+
   private boolean leaseIsOver() {
     return access.leaseLeft().filter(left -> left.compareTo(KILL_MARGIN) <= 0).isPresent();
   }
 
   private boolean groupLives() {
-    return process.isAlive() || !ProcessTable.matching(this::inGroup).isEmpty();
+    return processes.leader().isAlive() || !ProcessTable.matching(this::inGroup).isEmpty();
   }
 
   private boolean inGroup(long pid) {
-    return ProcessTable.livesInGroup(pid, process.pid());
+    return ProcessTable.livesInGroup(pid, pid());
   }
 
   /** Waits for the watchdog's signals to take effect, and stands in for one that was killed. */
   private void killRemains() throws InterruptedException {
     long end = System.nanoTime() + KILL_LIMIT.toNanos();
     while (true) {
+      List<Long> tracked = pids();
       List<ProcessHandle> remains =
-          ProcessTable.matching(pid -> inGroup(pid) || ProcessTable.hasVariable(pid, marker));
-      if (remains.isEmpty() && !process.isAlive()) {
+          ProcessTable.matching(
+              pid ->
+                  tracked.contains(pid) || inGroup(pid) || ProcessTable.hasVariable(pid, marker));
+      if (remains.isEmpty() && !processes.child().isAlive()) {
         return;
       }
       if (System.nanoTime() - end > 0) {

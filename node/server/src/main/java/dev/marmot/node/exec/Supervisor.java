@@ -143,6 +143,21 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns when all threads of the application stand still, or after a second. The result resumes
+   * it; otherwise the watchdog does within ten seconds.
+   */
+  public Runnable pause() {
+    ApplicationRun current = run;
+    return current == null ? () -> {} : current.pause(meters::paused);
+  }
+
+  /** The ids of all processes of the application. */
+  public List<Long> processes() {
+    ApplicationRun current = run;
+    return current == null ? List.of() : current.pids();
+  }
+
   /** Returns when the application has stopped. */
   @Override
   public void close() {
@@ -294,7 +309,7 @@ public final class Supervisor implements AutoCloseable {
 
   private Ending end(ApplicationRun current, String signal) throws InterruptedException {
     health.ifPresent(HealthCheck::close);
-    Ending ending = current.stop(signal, command.grace());
+    Ending ending = current.stop(signal, command.grace(false));
     run = null;
     state = State.STOPPED;
     healthyFor = Duration.ZERO;

@@ -5,11 +5,14 @@ import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,7 +20,8 @@ import org.slf4j.LoggerFactory;
 final class Watchdog {
   private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
   private static final int EXPIRED = 3;
-  private static final long EXIT_SECONDS = 5;
+  private static final long STOP_COMMAND_SECONDS = 15;
+  private static final long EXIT_SECONDS = STOP_COMMAND_SECONDS + 2;
 
   private final Process process;
 
@@ -29,25 +33,30 @@ final class Watchdog {
    * Returns once the watchdog is out of reach of the signals that Marmot's process group gets.
    *
    * @param marker the {@code NAME=VALUE} that the application's descendants inherit
+   * @param environment turns Marmot's environment into the watchdog's
    */
-  static Watchdog start(long group, String marker) throws IOException {
+  static Watchdog start(
+      ProcessSet processes, String marker, Consumer<Map<String, String>> environment)
+      throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
                 "setsid",
                 "bash",
                 "--norc",
                 "-c",
-                "eval \"$SCRIPT\"",
+                "eval \"$MARMOT_WATCHDOG\"",
                 "marmot-watchdog",
-                Long.toString(group),
-                marker)
+                Long.toString(processes.leader().pid()),
+                marker,
+                processes.address(),
+                Long.toString(STOP_COMMAND_SECONDS))
             .redirectError(Redirect.INHERIT);
-    builder.environment().keySet().retainAll(Set.of("PATH"));
+    environment.accept(builder.environment());
     try (InputStream script =
         Objects.requireNonNull(Watchdog.class.getResourceAsStream("watchdog.bash"))) {
       builder
           .environment()
-          .put("SCRIPT", new String(script.readAllBytes(), StandardCharsets.UTF_8));
+          .put("MARMOT_WATCHDOG", new String(script.readAllBytes(), StandardCharsets.UTF_8));
     }
     Process process = builder.start();
     try (InputStream ready = process.getInputStream()) {
@@ -69,6 +78,25 @@ final class Watchdog {
 
   void signalLeader(String signal) {
     send("leader " + signal);
+  }
+
+  /** Call before these processes are stopped, or the cgroup is frozen. */
+  void pausing(List<Long> pids) {
+    send(pids.stream().map(String::valueOf).collect(Collectors.joining(" ", "pausing ", "")));
+  }
+
+  void resumed() {
+    send("resumed");
+  }
+
+  /** The stop command has succeeded, so the watchdog need not run it. */
+  void stopped() {
+    send("stopped");
+  }
+
+  /** Whether it has exited because its deadline passed. */
+  boolean hasExpired() {
+    return !process.isAlive() && process.exitValue() == EXPIRED;
   }
 
   boolean isAlive() {
@@ -94,7 +122,7 @@ final class Watchdog {
       process.destroyForcibly();
       return false;
     }
-    return process.exitValue() == EXPIRED;
+    return hasExpired();
   }
 
   private synchronized void send(String line) {

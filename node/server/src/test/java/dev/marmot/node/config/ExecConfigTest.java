@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +31,8 @@ class ExecConfigTest {
         .contains(
             new ExecConfig(
                 "serve --password=hunter2",
-                Duration.ofSeconds(5),
+                Optional.empty(),
+                Optional.empty(),
                 Set.of("AUTH_KEY", "B"),
                 Optional.empty(),
                 Optional.empty()));

@@ -330,7 +330,8 @@ class SupervisorTest {
     return new ApplicationCommand(
         new ExecConfig(
             "cd '%s'; %s".formatted(folder, script),
-            grace,
+            Optional.empty(),
+            Optional.of(grace),
             Set.of("MARMOT_USER"),
             health,
             Optional.empty()),
