@@ -14,6 +14,7 @@ import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.join.Restart;
 import dev.marmot.node.trust.JoinToken;
+import dev.marmot.node.trust.KeyedCertificate;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.StatusReply;
 import java.io.IOException;
@@ -254,12 +255,15 @@ class SetupTest {
     try (NodeDirectory logs = NodeDirectory.open(first.raft().directory())) {
       logs.identity(identity);
     }
+    KeyedCertificate authority = state("a").authority();
+    assertThat(state("a").authority()).as("parsed once").isSameAs(authority);
     Files.move(state("a").path(), directory.resolve("old state"));
     assertThat(init(file)).isEqualTo(2);
     assertThat(output.toString()).contains("belongs to an earlier node");
 
     Files.move(first.raft().directory(), directory.resolve("old logs"));
     assertThat(init(file)).isZero();
+    assertThat(state("a").authority().certificate()).isNotEqualTo(authority.certificate());
     assertThat(
             Identities.of(NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of()))
                 .getCluster())

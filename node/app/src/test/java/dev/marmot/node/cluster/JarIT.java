@@ -24,6 +24,13 @@ class JarIT {
     assertThat(Files.size(JAR)).isLessThanOrEqualTo(30_000_000);
   }
 
+  @Test
+  void version_keepsItsForm_andNamesTheBuild() throws Exception {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    assertThat(Tools.run(List.of(java, "-jar", JAR.toString(), "--version"), ""))
+        .containsPattern("^marmot \\d+\\.\\d+\\.\\d+ \\(Java \\d+\\) build [0-9a-f]{12}$");
+  }
+
   /** Older ones cost each start time, and Java 25 its AOT cache: see NewerBytecode. */
   @Test
   void classes_areNewEnoughToBeArchived() throws IOException {

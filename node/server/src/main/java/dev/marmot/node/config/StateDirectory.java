@@ -80,7 +80,7 @@ public record StateDirectory(Path path) {
   }
 
   public KeyedCertificate authority() {
-    return KeyedCertificate.watch(certificates().authority(), authorityKey()).get();
+    return certificates().signer();
   }
 
   /** Returns the certificate of the CA that signs, in DER. */

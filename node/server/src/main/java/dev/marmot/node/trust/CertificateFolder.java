@@ -23,7 +23,9 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
@@ -51,6 +53,21 @@ public record CertificateFolder(Path directory) {
   private static final Duration BACKDATED = Duration.ofHours(1);
 
   private static final int SERIAL_BITS = 127;
+
+  /** The authority that was parsed last, by the texts of its files. Guarded by itself. */
+  private static final Map<List<String>, KeyedCertificate> PARSED = new HashMap<>();
+
+  /**
+   * The authority with its key, as the files have it now. Parsing takes half a second of CPU time,
+   * which a busy server cannot spend within the time limit of each request of a join.
+   */
+  public KeyedCertificate signer() {
+    List<String> texts = List.of(Watched.read(authority()), Watched.read(key(AUTHORITY)));
+    synchronized (PARSED) {
+      PARSED.keySet().retainAll(List.of(texts));
+      return PARSED.computeIfAbsent(texts, pem -> KeyedCertificate.parse(pem.get(0), pem.get(1)));
+    }
+  }
 
   /** The certificate of the authority, for everybody. */
   public Path authority() {
@@ -187,7 +204,7 @@ public record CertificateFolder(Path directory) {
       throw new IllegalArgumentException(
           "there is no %s; run `marmot certs init` first".formatted(key(AUTHORITY)));
     }
-    KeyedCertificate signer = KeyedCertificate.watch(authority(), key(AUTHORITY)).get();
+    KeyedCertificate signer = signer();
     Instant end = Collections.min(List.of(Instant.now().plus(valid), signer.expires()));
     X509CertificateBuilder builder =
         builder(subject, key, end, signer.key())
