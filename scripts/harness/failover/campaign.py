@@ -44,6 +44,14 @@ class Failover:
     served: float
 
 
+@dataclass(frozen=True)
+class Pauses:
+    """Those of the application under one process of Marmot, in seconds."""
+    count: float
+    total: float
+    longest: float
+
+
 @dataclass
 class Result:
     """rolled_back: rows of deposed primaries in the conflict log, which every server has."""
@@ -51,6 +59,7 @@ class Result:
     acknowledged: int = 0
     failed: int = 0
     rolled_back: int = 0
+    pauses: dict[int, Pauses] = field(default_factory=dict)
     problems: list[str] = field(default_factory=list)
 
 
@@ -138,13 +147,18 @@ class Campaign:
         self._await(search, "a primary")
         return found[0]
 
+    def _strike(self, victim: Machine, fault: str) -> float:
+        """The result is the time at which the fault began."""
+        self.load.note(f"{fault} of {victim.name}")
+        begun = time.monotonic()
+        victim.suffer(fault, self.chance)
+        return begun
+
     def _fail_over(self, fault: str) -> None:
         time.sleep(self.chance.uniform(0.1, 0.5))
         victim = self._primary(self.machines)
         others = [machine for machine in self.machines if machine is not victim]
-        self.load.note(f"{fault} of {victim.name}")
-        begun = time.monotonic()
-        victim.suffer(fault, self.chance)
+        begun = self._strike(victim, fault)
         successor = self._primary(others)
         elected = time.monotonic()
         if alive := victim.application():
@@ -153,7 +167,7 @@ class Campaign:
         self.load.note(f"{successor.name} is the primary")
         self._await(lambda: self.load.served(elected) - {victim.number}, f"a write after {fault} of {victim.name}")
         self.result.failovers.append(Failover(fault, elected - begun, time.monotonic() - begun))
-        self.load.busy = False  # leaves the CPU to the node that returns
+        self.load.busy = not self.workload.rests
         self.load.note(f"{victim.name} returns")
         victim.recover(fault)
 

@@ -2,6 +2,7 @@
 import contextlib
 import hashlib
 import os
+import re
 import shlex
 import sqlite3
 import stat
@@ -9,7 +10,7 @@ from pathlib import Path
 
 from .. import power
 from ..cluster import introduce
-from .campaign import LIMIT, Campaign
+from .campaign import LIMIT, Campaign, Pauses
 from .judge import Write
 from .recipes import Recipe
 from .server import APPLICATION_PORTS, PROXY_PORT, Machine
@@ -32,6 +33,22 @@ class DirectoryMachine(Machine):
 
     def command(self) -> list[str]:
         return [f"--data-dir={self.data}" if word.startswith("--db-path=") else word for word in super().command()]
+
+    def application(self) -> list[int]:
+        """All processes in its network but Marmot's and the clients': php-fpm overwrites its environment."""
+        sessions, others = {}, {os.getsid(0), self.process.pid}
+        for path in Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):  # it has exited
+                if (path / "ns/net").samefile(f"/run/netns/{self.space}"):
+                    sessions[int(path.name)] = session = os.getsid(int(path.name))
+                    if re.search(b"\0marmot-(watchdog|reaper)\0", (path / "cmdline").read_bytes()):
+                        others.add(session)
+        return [pid for pid, session in sessions.items() if session not in others]
+
+    def measured(self, *names: str) -> list[float]:
+        """The values of metrics of its application."""
+        values = dict(re.findall(r"(?m)^marmot_application_(\w+)\S* (\S+)$", self.ask("/metrics").decode()))
+        return [float(values[name]) for name in names]
 
     def set_aside(self) -> int:
         """How many files it has set aside."""
@@ -77,6 +94,7 @@ class DirectoryCampaign(Campaign):
     """All servers begin without files. `rolled_back` counts the files that they have set aside."""
 
     machine_type = DirectoryMachine
+    _before_fault: list[Write]
 
     @property
     def _recipe(self) -> Recipe:
@@ -98,17 +116,38 @@ class DirectoryCampaign(Campaign):
         secret, preloaded = os.urandom(24).hex(), power.library(str(self.home))
         for machine in self._servers:
             machine.options += [f"--exec-before={before}", f"--exec={command}", f"--proxy=127.0.0.1:{PROXY_PORT}",
-                                f"--proxy-to=127.0.0.1:{APPLICATION_PORTS[0]}", f"--proxy-hold={LIMIT}s"]
+                                f"--proxy-to=127.0.0.1:{APPLICATION_PORTS[0]}", *self._recipe.options]
             machine.variables["PYTHONDONTWRITEBYTECODE"] = ""
             machine.disk = power.Disk(machine.home, preloaded)
         for node in self.nodes:
             node.variables["MARMOT_CLUSTER_SECRET"] = secret
 
     def _prepare(self) -> None:
+        self._await(lambda: any(machine.measured("healthy")[0] for machine in self._servers), "the application", 0.5)
+        if not self._primary(self.machines).application():
+            raise RuntimeError("the check cannot see the processes of the application")
         self._recipe.prepare(Entrance(self.machines[0], PROXY_PORT))
 
+    def _fail_over(self, fault: str) -> None:
+        super()._fail_over(fault)
+        self.result.problems += [f"after {fault}: {line}" for line in self._recipe.inspect_start(self._before_fault)]
+
+    def _strike(self, victim: Machine, fault: str) -> float:
+        self._count_pauses()
+        begun = super()._strike(victim, fault)
+        self._before_fault = self.load.acknowledged()
+        return begun
+
+    def _count_pauses(self) -> None:
+        for machine in self._servers:
+            self.result.pauses[machine.process.pid] = Pauses(
+                *machine.measured("pauses_total", "paused_seconds_total", "longest_pause_seconds"))
+
     def _inspect(self, acknowledged: list[Write]) -> None:
+        self._count_pauses()
         self.machines[0].tell("verify")
+        self.result.problems += [f"the standby {machine.name} still runs {left}" for machine in self._servers
+                                 if not machine.is_primary() and (left := machine.application())]
         for machine in self._servers:
             self.result.problems += [f"{machine.name}: {line}" for line in self._recipe.inspect(machine.data)]
             self.result.rolled_back += machine.set_aside()

@@ -9,13 +9,15 @@ from pathlib import Path
 
 from .. import command, network
 from ..migrating.single_writer import print_problems
+from . import recipes
 from .campaign import Campaign, Plan, Result
 from .directory import DirectoryCampaign
-from .recipes import RECIPES
+from .dokuwiki import DokuWiki
 from .server import FAULTS
 from .workload import Workload
 from .workloads import WORKLOADS
 
+RECIPES = {**recipes.RECIPES, DokuWiki.name: DokuWiki()}
 COLUMNS = (*FAULTS, "acknowledged", "failed", "rolled back", "election s", "outage s")
 
 
@@ -29,7 +31,7 @@ with its id and owner, the application's invariants must hold, and the files mus
 The table counts failovers by fault, writes, and rows that deposed primaries rolled back. Its times are medians, from
 the fault to a new primary and to the first acknowledged write.
 
-Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea and ntfy. MediaWiki is Debian's.
+Needs root, iproute2, a C compiler, npm, Git, and micromamba for Gitea and ntfy. MediaWiki and DokuWiki are Debian's.
 Exit code 0: no problem was found.""")
     parser.add_argument("--app", action="append", metavar="NAME", choices=sorted({*WORKLOADS, *RECIPES}),
                         help=f"check this application; can be repeated (all: {', '.join(WORKLOADS)})")
@@ -63,6 +65,10 @@ def print_result(name: str, result: Result) -> None:
              for seconds in ([each.elected for each in done], [each.served for each in done])]
     print_row(name, (*(sum(each.fault == fault for each in done) for fault in FAULTS), result.acknowledged,
                      result.failed, result.rolled_back, *times), "FAILED" if result.problems else "nothing lost")
+    if pauses := result.pauses.values():
+        print(f"{'':<14}paused {sum(each.count for each in pauses):.0f} times,"
+              f" for {sum(each.total for each in pauses):.2f} s in all"
+              f" and {1000 * max(each.longest for each in pauses):.0f} ms at most", flush=True)
 
 
 def main() -> None:

@@ -79,6 +79,7 @@ class Recipe(Workload):
     """The application starts from an empty directory, and only its own answers tell what it has."""
 
     name: str
+    options: tuple[str, ...] = ("--proxy-hold=90s",)  # most take long to start
 
     @abc.abstractmethod
     def commands(self, data: Path, home: Path) -> tuple[str, str]:
@@ -96,6 +97,10 @@ class Recipe(Workload):
             return [] if self.has(entrance, write) else [f"{write.name}, acknowledged as {write.key}, differs"]
         except Refused as e:
             return [f"{write.name}, acknowledged as {write.key}, is lost: {e}"]
+
+    def inspect_start(self, _earlier: list[Write]) -> list[str]:
+        """What was wrong with the files at the last start, given writes that were acknowledged before it."""
+        return []
 
     def inspect(self, _directory: Path) -> list[str]:
         """What is wrong with the files of one server."""
@@ -146,7 +151,8 @@ class Ntfy(Recipe):
 class GiteaPushes(Recipe):
     """Each write opens an issue and pushes a branch."""
 
-    name = "gitea"
+    name, options, rests = "gitea", (), False
+    GIT_DIR = "data/gitea-repositories/ann/burrow.git"
     REPOSITORY = "/api/v1/repos/ann/burrow"
 
     def __init__(self) -> None:
@@ -159,9 +165,11 @@ class GiteaPushes(Recipe):
         self.home = home
         (home / "app.ini").write_text(GITEA_CONFIGURATION.format(data=data, port=PORT), encoding="utf-8")
         gitea = f"HOME={home} {self.program} --config {home}/app.ini"
-        return (f"test -e {data}/installed || {{ {gitea} migrate && {gitea} admin user create --username=ann"
-                f" --password={PASSWORD} --email=ann@example.org --must-change-password=false"
-                f" && touch {data}/installed; }}", f"{gitea} web")
+        git = f"git --git-dir={self.GIT_DIR}"  # it looks at what a new primary has, before Gitea changes that
+        return (f"if test -e installed; then {git} show-ref >{home}/refs;"
+                f" {git} fsck --full >{home}/fsck 2>&1 || cat {home}/fsck >>{home}/damage;"
+                f" else {gitea} migrate && {gitea} admin user create --username=ann --password={PASSWORD}"
+                " --email=ann@example.org --must-change-password=false && touch installed; fi", f"{gitea} web")
 
     def prepare(self, entrance: Entrance) -> None:
         login = {"Authorization": "Basic " + base64.b64encode(f"ann:{PASSWORD}".encode()).decode(),
@@ -198,9 +206,15 @@ class GiteaPushes(Recipe):
         branch = entrance.json(f"GET {self.REPOSITORY}/branches/{write.name}", 200, self.token)
         return bool(branch["commit"]["id"] == write.key)
 
+    def inspect_start(self, earlier: list[Write]) -> list[str]:
+        refs, damage = set((self.home / "refs").read_text(encoding="utf-8").splitlines()), self.home / "damage"
+        problems = [f"the push of {write.name} is lost" for write in earlier
+                    if not write.key.startswith("#") and f"{write.key} refs/heads/{write.name}" not in refs]
+        return problems + ([f"git fsck: {damage.read_text(encoding='utf-8')}"] if damage.exists() else [])
+
     def inspect(self, directory: Path) -> list[str]:
         try:
-            output("git", "--git-dir", str(directory / "data/gitea-repositories/ann/burrow.git"), "fsck", "--full")
+            output("git", "--git-dir", str(directory / self.GIT_DIR), "fsck", "--full")
         except RuntimeError as e:
             return [str(e)]
         return []

@@ -53,6 +53,7 @@ class Workload(abc.ABC):
 
     driver: type[Supervisable]
     rows: str  # a query for the name, key and owner of everything that `write` stores
+    rests = True  # whether its clients leave the CPU to a node that returns
 
     def install(self, packages: Path) -> None:
         """Installs the application, unless an earlier run has."""
