@@ -9,7 +9,7 @@
 x-node: &node
   image: marmot
   restart: unless-stopped
-  stop_grace_period: 30s
+  stop_grace_period: 55s
   # A backup outside the volumes fails, rather than vanishing with the container.
   read_only: true
 x-environment: &environment

@@ -52,7 +52,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
       enableServiceLinks: false
       # Covers preStop, open requests, --exec-grace and the handover.
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 70
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:

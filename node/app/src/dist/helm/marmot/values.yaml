@@ -66,7 +66,7 @@ user: 1000
 antiAffinity: true
 
 # For the application and then Marmot, which needs 10 s, or 30 s more than exec-grace with writers: primary.
-terminationGracePeriodSeconds: 45
+terminationGracePeriodSeconds: 70
 
 clusterDomain: cluster.local
 imagePullSecrets: []

@@ -5,6 +5,7 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.handler.Served;
 import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.exec.ApplicationMeters;
+import dev.marmot.node.exec.ApplicationPort;
 import dev.marmot.node.exec.ReleaseTrial;
 import dev.marmot.node.exec.Supervisor;
 import dev.marmot.node.format.ClusterFormat;
@@ -14,7 +15,6 @@ import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.primary.Primaries;
-import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.proto.v1.NodeSummary;
@@ -67,8 +67,12 @@ final class Availability implements Served {
     return primaries;
   }
 
-  /** Tries a release that is new on this node. Call before the replica starts. */
+  /**
+   * Tries a release that is new on this node, and watches the port of the application. Call before
+   * the replica starts.
+   */
   void tryRelease(RaftNode raft, PeerWatch peers, NodeDirectory directory) throws IOException {
+    supervised.ifPresent(it -> it.port().watch(() -> otherServers(raft, peers)));
     Optional<String> release = config.availability().exec().flatMap(ExecConfig::release);
     if (release.isPresent()) {
       ReleaseTrial started =
@@ -80,6 +84,16 @@ final class Availability implements Served {
       started.start(supervised.orElseThrow());
       trial = Optional.of(started);
     }
+  }
+
+  private List<ApplicationPort.Server> otherServers(RaftNode raft, PeerWatch peers) {
+    return raft.servers().stream()
+        .filter(server -> !server.id().equals(config.self()))
+        .map(
+            server ->
+                new ApplicationPort.Server(
+                    server.host(), peers.peer(server.id()).flatMap(Peer::summary)))
+        .toList();
   }
 
   private record Trying(
@@ -144,6 +158,9 @@ final class Availability implements Served {
   @Override
   public void describe(NodeSummary.Builder summary) {
     supervised.ifPresent(it -> summary.setApplication(it.state().name()));
+    supervised
+        .flatMap(it -> proxy.upstream().address())
+        .ifPresent(address -> summary.setApplicationAddress(address.toString()));
     trial.ifPresent(it -> it.describe(summary));
     proxy.summary().ifPresent(summary::setProxy);
   }
@@ -154,7 +171,7 @@ final class Availability implements Served {
   }
 
   /** Call before the proxy starts: it must finish its requests before the application stops. */
-  private void supervise(ExecConfig exec, WriteAccess access, Meters meters) {
+  private void supervise(ExecConfig exec, Primaries primaries, Meters meters) {
     String variable = config.replicatesDirectory() ? "MARMOT_DATA_DIR" : "MARMOT_DB_PATH";
     ApplicationCommand command =
         new ApplicationCommand(exec, config.self(), Map.of(variable, config.database().toString()));
@@ -162,9 +179,11 @@ final class Availability implements Served {
         parts.add(
             new Supervisor(
                 command,
-                access,
+                primaries,
                 config.availability().election().lease(),
-                new ApplicationMeters(meters.registry())));
+                new ApplicationMeters(meters.registry()),
+                proxy.upstream()));
+    primaries.standsUnless(supervisor.port()::obstacle);
     supervisor.relaySignals();
     supervisor.start();
     supervised = Optional.of(supervisor);

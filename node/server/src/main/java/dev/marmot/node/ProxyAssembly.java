@@ -5,6 +5,7 @@ import dev.marmot.node.config.ProxyConfig;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.proxy.HttpProxy;
+import dev.marmot.node.proxy.Upstream;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.PeerHandler;
@@ -21,10 +22,16 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ProxyAssembly {
   private final NodeConfig config;
+  private final Upstream upstream;
   private final CompletableFuture<HttpProxy> opened = new CompletableFuture<>();
 
   ProxyAssembly(NodeConfig config) {
     this.config = config;
+    this.upstream = new Upstream(config.availability().proxy().map(ProxyConfig::application));
+  }
+
+  Upstream upstream() {
+    return upstream;
   }
 
   Map<String, PeerHandler> handlers() {
@@ -47,7 +54,8 @@ final class ProxyAssembly {
       PeerIdentity identity =
           new PeerIdentity(self.getCluster(), config.self(), config.security().trust());
       BulkLinks links = parts.add(new BulkLinks(identity, raft::members));
-      opened.complete(parts.add(HttpProxy.open(proxy.get(), access, links::to, meters.registry())));
+      opened.complete(
+          parts.add(HttpProxy.open(proxy.get(), access, links::to, upstream, meters.registry())));
     }
   }
 }

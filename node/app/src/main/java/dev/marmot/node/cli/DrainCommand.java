@@ -28,6 +28,7 @@ final class DrainCommand extends ReplyCommand {
     int which = node.isEmpty() ? 0 : Numbers.node("node", node);
     DrainRequest request = DrainRequest.newBuilder().setNode(which).build();
     DrainReply reply = node().change(PrimaryCommand.CHANGED_WITHIN, stub -> stub.drain(request));
+    warn(reply.getWarningsList());
     tell(
         reply,
         "n" + reply.getNode() + " leads nothing until it restarts or you run `marmot rebalance`");

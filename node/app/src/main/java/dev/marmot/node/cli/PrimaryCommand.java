@@ -85,6 +85,7 @@ final class PrimaryCommand extends ReplyCommand {
       MovePrimaryRequest request =
           MovePrimaryRequest.newBuilder().setTo(Numbers.node("node", to)).build();
       PrimaryReply reply = node().change(CHANGED_WITHIN, stub -> stub.movePrimary(request));
+      warn(reply.getWarningsList());
       tell(reply, words(reply));
       return ExitCode.OK;
     }

@@ -30,6 +30,7 @@ final class RemoveCommand extends ReplyCommand {
     RemoveRequest request =
         RemoveRequest.newBuilder().setNode(Numbers.node("node", node)).setForce(force).build();
     RemoveReply reply = node().change(stub -> stub.remove(request));
+    warn(reply.getWarningsList());
     String lost = "; it did not answer before: what it had not sent is only in its file";
     tell(
         reply, "n" + reply.getNode() + " is no longer a member" + (reply.getFlushed() ? "" : lost));

@@ -1,6 +1,7 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
@@ -89,7 +90,10 @@ record SystemdUnit(
 
   /** The application's time to exit, and the node's to hand over. */
   private static long stopSeconds(Map<String, String> options) {
-    return Durations.parse(options.getOrDefault("exec-grace", "5s").strip()).toSeconds()
+    return Optional.ofNullable(options.get("exec-grace"))
+            .map(text -> Durations.parse(text.strip()))
+            .orElse(ExecConfig.DEFAULT_GRACE)
+            .toSeconds()
         + HANDOVER_SECONDS;
   }
 

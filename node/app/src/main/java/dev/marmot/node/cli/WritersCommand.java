@@ -46,6 +46,7 @@ final class WritersCommand extends ReplyCommand {
               .setForce(force)
               .build();
       reply = node().change(PrimaryCommand.CHANGED_WITHIN, stub -> stub.setWriters(request));
+      warn(reply.getWarningsList());
     } else if (force || !standbyWrites.isEmpty()) {
       throw new ControlException(
           Kind.INVALID, "writers: must be all or primary when an option is given");

@@ -24,13 +24,15 @@ class ExecCampaign {
       trap 'echo got HUP' HUP
       trap 'echo got USR1' USR1
       trap 'sqlite3 -cmd ".timeout 5000" "$MARMOT_DB_PATH" "INSERT INTO t VALUES(42)"; exit' TERM
-      (trap '' TERM; exec setsid sleep 600) &
-      echo "marmot=$PPID application=$$ daemon=$! term=$MARMOT_TERM."
+      (trap '' TERM; exec env -i setsid sleep 600) &
+      marmot=$PPID
+      if grep -q marmot-reape[r] /proc/$PPID/cmdline; then read -r _ _ _ marmot _ </proc/$PPID/stat; fi
+      echo "marmot=$marmot application=$$ daemon=$! term=$MARMOT_TERM."
       while :; do wait; done""";
 
   @Test
   void application_followsThePrimary_andNeverOutlivesIt(@TempDir Path directory) throws Exception {
-    List<String> options = List.of("--shards=1", "--writers=primary", "--exec=" + APPLICATION);
+    List<String> options = List.of("--shards=1", "--writers=primary", "--exec-grace=5s", "--exec=" + APPLICATION);
     try (Cluster cluster =
         new Cluster(directory, "CREATE TABLE t(n INTEGER PRIMARY KEY)", options).start()) {
       Started first = started(cluster, 0);

@@ -68,7 +68,7 @@ public record ExecConfig(
         spec,
         "exec-grace",
         "TIME",
-        "Time from SIGTERM to SIGKILL at a handover or shutdown; default 5s.");
+        "Time from SIGTERM to SIGKILL; default 30s at a handover or shutdown, and 5s for an unhealthy application.");
     NodeOptions.values(
         spec,
         "exec-env",

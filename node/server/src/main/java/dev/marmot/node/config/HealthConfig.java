@@ -27,7 +27,7 @@ public record HealthConfig(
         spec,
         OPTION,
         "PATH|URL|off",
-        "Where the application must answer without a server error; by default any response at --proxy-to will do.");
+        "Where the application must answer without a server error; by default it is asked only while proxied requests stall.");
     NodeOptions.value(
         spec,
         "exec-health-timeout",

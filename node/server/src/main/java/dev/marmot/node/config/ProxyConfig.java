@@ -34,9 +34,11 @@ public record ProxyConfig(
    * Time-outs and limits. Immutable.
    *
    * @param hold of a request for a primary or the application, and of a response for a majority
+   * @param handover how much longer a request waits while the primary's application exits
    * @param timeout of a connection on which nothing is sent
    */
-  public record Bounds(Duration hold, Duration timeout, long bodyBytes, int connections) {}
+  public record Bounds(
+      Duration hold, Duration handover, Duration timeout, long bodyBytes, int connections) {}
 
   static void describe(List<NodeOptions.Option> spec) {
     NodeOptions.value(spec, "proxy", "HOST:PORT", "Listen address of the HTTP proxy.");
@@ -55,7 +57,7 @@ public record ProxyConfig(
         spec,
         "proxy-hold",
         "TIME",
-        "Maximum wait for a primary, application or majority; default 15s.");
+        "Maximum wait for a primary, application or majority; default 15s, plus the time that the application takes to exit at a handover.");
     NodeOptions.value(spec, "proxy-timeout", "TIME", "Idle time-out; default 60s.");
     NodeOptions.value(spec, "proxy-max-body", "SIZE", "Request body limit; default none.");
     NodeOptions.value(
@@ -92,10 +94,13 @@ public record ProxyConfig(
                 .orElse(values.given("exec").isPresent()),
             values.list("proxy-write-paths", ProxyConfig::path),
             values.list("proxy-read-paths", ProxyConfig::path));
+    Optional<Duration> hold = values.read("proxy-hold", ProxyConfig::time);
+    Duration timeout = values.read("proxy-timeout", ProxyConfig::time).orElse(DEFAULT_TIMEOUT);
     Bounds bounds =
         new Bounds(
-            values.read("proxy-hold", ProxyConfig::time).orElse(DEFAULT_HOLD),
-            values.read("proxy-timeout", ProxyConfig::time).orElse(DEFAULT_TIMEOUT),
+            hold.orElse(DEFAULT_HOLD),
+            hold.isPresent() ? Duration.ZERO : timeout,
+            timeout,
             values.read("proxy-max-body", Sizes::parse).orElse(Long.MAX_VALUE),
             values.number("proxy-max-connections", DEFAULT_CONNECTIONS, 1, MOST_CONNECTIONS));
     List<Subnet> trusted = values.list("proxy-trust", Subnet::parse);

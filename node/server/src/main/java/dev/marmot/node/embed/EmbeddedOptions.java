@@ -34,6 +34,7 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
           "pane-tls-key",
           "pane-client-ca",
           "exec",
+          "exec-stop",
           "exec-grace",
           "exec-env",
           "follow",

@@ -145,14 +145,15 @@ final class ApplicationRun {
    */
   Ending stop(String signal, Duration grace) throws InterruptedException {
     long end = System.nanoTime() + grace.toNanos();
-    if (!watchdog.hasExpired()) {
+    if (!watchdog.hasExpired() && !leaseIsOver()) {
       runStopCommand(grace, end);
     }
     watchdog.signalGroup(signal);
     waitWhile(() -> watchdog.isAlive() && groupLives(), end);
     if (!groupLives()) { // until then, a parent may be stopping its children in its own order
       ProcessTable.handles(pids()).forEach(ProcessHandle::destroy);
-      waitWhile(() -> watchdog.isAlive() && !pids().isEmpty(), end);
+      // A listing can miss a process that is being adopted; the subreaper stays for it.
+      waitWhile(() -> watchdog.isAlive() && (processes.child().isAlive() || !pids().isEmpty()), end);
     }
     boolean guarded = watchdog.isAlive();
     boolean lives = groupLives() || !pids().isEmpty();
@@ -178,7 +179,7 @@ final class ApplicationRun {
       }
       waitWhile(stop::isAlive, end);
       if (stop.isAlive()) {
-        stopFailure = Optional.of("did not finish in time");
+        stopFailure = leaseIsOver() ? Optional.empty() : Optional.of("did not finish in time");
         ProcessTable.matching(
                 pid -> pid == stop.pid() || ProcessTable.livesInGroup(pid, stop.pid()))
             .forEach(ProcessHandle::destroyForcibly);
@@ -192,7 +193,8 @@ final class ApplicationRun {
     }
   }
 
-  private void waitWhile(BooleanSupplier condition, long end) throws InterruptedException {
+  /** Keeps the watchdog informed meanwhile, and gives up with the lease. */
+  void waitWhile(BooleanSupplier condition, long end) throws InterruptedException {
     while (condition.getAsBoolean() && System.nanoTime() - end < 0 && !leaseIsOver()) {
       renewDeadline();
       Thread.sleep(POLL_MILLIS); // only a parent is told of an exit

@@ -1,39 +1,46 @@
 package dev.marmot.node.exec;
 
 import dev.marmot.node.config.HealthConfig;
+import dev.marmot.node.proxy.Upstream;
 import dev.marmot.raft.JobThread;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
-/** Asks one run of the application whether it answers, on a thread of its own. Thread-safe. */
+/**
+ * Judges whether one run of the application answers, by the proxy's requests and by probes on a
+ * thread of its own. Thread-safe.
+ */
 final class HealthCheck implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(HealthCheck.class);
-  private static final int REST_MILLIS = 100;
-  private static final int REST_BYTES = 64 << 10;
-  private static final Pattern STATUS = Pattern.compile("HTTP/1\\.\\d (\\d{3})");
-  private static final int STATUS_BYTES = "HTTP/1.1 200".length();
-  private static final int SERVER_ERROR = 500;
   private static final int CHECKS_PER_TIMEOUT = 10;
+
+  /** A stall is probed as late as leaves time to answer before it counts as unhealthy. */
+  private static final int CHECKS_PER_STALL = 3;
+
   private static final Duration STARTING_PAUSE = Duration.ofMillis(250);
 
   private final HealthConfig config;
+  private final Upstream upstream;
+  private final HealthProbe probe;
+  private final Duration interval;
+
+  /** The operator has asked for no requests, and any request may have an effect. */
+  private final boolean passive;
+
   private final Thread thread = JobThread.daemon("exec-health", this::run);
   private final long startedNanos = System.nanoTime();
-  private volatile String problem = "no answer";
-  private volatile boolean answered;
-  private volatile long firstNanos;
-  private volatile long lastNanos;
+  private String problem = HealthProbe.NO_ANSWER;
+  private OptionalLong firstNanos = OptionalLong.empty();
+  private long lastNanos = startedNanos;
 
-  HealthCheck(HealthConfig config) {
+  HealthCheck(HealthConfig config, Upstream upstream) {
     this.config = config;
+    this.upstream = upstream;
+    this.probe = new HealthProbe(config);
+    this.interval = config.timeout().dividedBy(CHECKS_PER_TIMEOUT);
+    this.passive =
+        config.path().isEmpty() && upstream.address().equals(Optional.of(config.address()));
   }
 
   void start() {
@@ -43,73 +50,77 @@ final class HealthCheck implements AutoCloseable {
   private void run() {
     try {
       while (true) {
-        problem = ask();
-        if (problem.isEmpty()) {
-          lastNanos = System.nanoTime();
-          firstNanos = answered ? firstNanos : lastNanos;
-          answered = true;
+        Duration silence = silence();
+        if (passive && !hasAnswered()) {
+          probed(probe.emptyConnection());
+        } else if (!passive || silence.compareTo(interval.multipliedBy(CHECKS_PER_STALL)) >= 0) {
+          String outcome = probe.request();
+          probed(outcome);
+          if (outcome.isEmpty() && !thread.isInterrupted()) {
+            upstream.progressed();
+          }
         }
-        Thread.sleep(
-            (answered ? config.timeout().dividedBy(CHECKS_PER_TIMEOUT) : STARTING_PAUSE)
-                .toMillis());
+        Thread.sleep((hasAnswered() ? interval : STARTING_PAUSE).toMillis()); // the checks' pace
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the run has ended
     }
   }
 
-  /** Returns what is wrong; empty if nothing is. Waits in line behind a slow request. */
-  private String ask() {
-    int millis = (int) config.timeout().toMillis();
-    String request =
-        "%s HTTP/1.1\r\nHost: %s\r\nUser-Agent: marmot-health\r\nConnection: close\r\n\r\n"
-            .formatted(config.path().map(it -> "GET " + it).orElse("OPTIONS /"), config.address());
-    try (Socket open = new Socket()) {
-      open.connect(new InetSocketAddress(config.address().host(), config.address().port()), millis);
-      open.setSoTimeout(millis);
-      open.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      byte[] head = open.getInputStream().readNBytes(STATUS_BYTES);
-      readOn(open);
-      return judge(new String(head, StandardCharsets.US_ASCII));
-    } catch (IOException e) {
-      return String.valueOf(e.getMessage());
+  private synchronized void probed(String outcome) {
+    problem = outcome.isEmpty() ? HealthProbe.NO_ANSWER : outcome;
+    if (outcome.isEmpty()) {
+      wasWellAt(System.nanoTime());
     }
   }
 
-  /** Closing at once would make many servers log a broken pipe. */
-  private static void readOn(Socket open) {
-    try {
-      open.setSoTimeout(REST_MILLIS);
-      var unused = open.getInputStream().skip(REST_BYTES);
-    } catch (IOException e) {
-      log.atTrace().setCause(e).log("health check response not read to its end");
+  private synchronized void wasWellAt(long nanos) {
+    if (nanos - lastNanos > 0) {
+      lastNanos = nanos;
+      firstNanos = OptionalLong.of(firstNanos.orElse(nanos));
     }
   }
 
-  private String judge(String head) {
-    Matcher status = STATUS.matcher(head);
-    if (!status.matches()) {
-      return "no HTTP response";
+  private synchronized boolean hasAnswered() {
+    return firstNanos.isPresent();
+  }
+
+  /** Takes in what the proxy has seen, and returns for how long an answer has been owed. */
+  private synchronized Duration silence() {
+    // Progress excuses a health path that has to wait, but not one that reports an error.
+    if (passive || (hasAnswered() && problem.equals(HealthProbe.NO_ANSWER))) {
+      upstream.lastProgress().ifPresent(this::wasWellAt);
     }
-    return config.path().isPresent() && Integer.parseInt(status.group(1)) >= SERVER_ERROR
-        ? "status " + status.group(1)
-        : "";
+    if (passive && hasAnswered()) {
+      wasWellAt(upstream.stalledSince().orElseGet(System::nanoTime));
+    }
+    return Duration.ofNanos(System.nanoTime() - lastNanos);
   }
 
   /** Whether it has answered, and has missed no more than a few checks since. */
-  boolean isHealthy() {
-    return answered && since(lastNanos).compareTo(config.timeout().dividedBy(2)) < 0;
+  synchronized boolean isHealthy() {
+    return silence().compareTo(config.timeout().dividedBy(2)) < 0 && hasAnswered();
   }
 
-  /** From its first answer to its last one. */
-  Duration healthyFor() {
-    return answered ? Duration.ofNanos(lastNanos - firstNanos) : Duration.ZERO;
+  /** Whether it has not just begun to hang. It is asked only if an answer is overdue. */
+  CompletableFuture<Boolean> stillAnswers() {
+    return silence().compareTo(interval) < 0 || !hasAnswered()
+        ? CompletableFuture.completedFuture(true)
+        : CompletableFuture.supplyAsync(
+            () -> probe.request().isEmpty(), job -> JobThread.daemon("exec-health", job).start());
+  }
+
+  /** From its first answer until it was last known to be well. */
+  synchronized Duration healthyFor() {
+    return Duration.ofNanos(lastNanos - firstNanos.orElse(lastNanos));
   }
 
   /** Why the application is to be restarted; empty while it has time. */
-  Optional<String> failure() {
+  synchronized Optional<String> failure() {
+    Duration silence = silence();
+    boolean answered = hasAnswered();
     Duration limit = answered ? config.timeout() : config.startup();
-    if (since(answered ? lastNanos : startedNanos).compareTo(limit) < 0) {
+    if (silence.compareTo(limit) < 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -118,12 +129,8 @@ final class HealthCheck implements AutoCloseable {
                 answered ? "failed its health check" : "not begun to answer",
                 config.address(),
                 limit.toSeconds(),
-                problem.isEmpty() ? "no answer" : problem,
+                problem,
                 answered ? "--exec-health-timeout" : "--exec-startup"));
-  }
-
-  private static Duration since(long nanos) {
-    return Duration.ofNanos(System.nanoTime() - nanos);
   }
 
   /** A check that is under way ends with the application's process. */

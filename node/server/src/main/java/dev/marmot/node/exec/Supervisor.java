@@ -2,8 +2,10 @@ package dev.marmot.node.exec;
 
 import dev.marmot.node.exec.ApplicationRun.Ending;
 import dev.marmot.node.primary.WriteAccess;
+import dev.marmot.node.primary.WriteAccess.StepWarnings;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.proxy.Upstream;
 import dev.marmot.node.runtime.Signals;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
@@ -29,18 +31,24 @@ public final class Supervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
   private static final long TICK_MILLIS = 100;
   private static final Duration USUAL_START = Duration.ofSeconds(30);
+  private static final Duration PORT_ABSENCE = Duration.ofSeconds(10);
+  private static final Duration LAST_PROBE = Duration.ofSeconds(2);
+  private static final Duration BAD_STOP_SHOWN = Duration.ofHours(1);
 
   private final ApplicationCommand command;
   private final WriteAccess access;
   private final Duration lowLease;
   private final RestartPolicy policy;
   private final ApplicationMeters meters;
+  private final Upstream upstream;
+  private final ApplicationPort port;
   private final Thread thread;
   private final Semaphore changes = new Semaphore(0);
-  private final Queue<CompletableFuture<Void>> releases = new ConcurrentLinkedQueue<>();
+  private final Queue<CompletableFuture<StepWarnings>> releases = new ConcurrentLinkedQueue<>();
 
   private volatile @Nullable ApplicationRun run;
   private volatile @Nullable String warning;
+  private volatile List<String> stopWarnings = List.of();
   private volatile State state = State.STOPPED;
   private volatile Duration healthyFor = Duration.ZERO;
   private volatile BooleanSupplier onTrial = () -> false;
@@ -57,6 +65,8 @@ public final class Supervisor implements AutoCloseable {
   private Optional<HealthCheck> health = Optional.empty();
   private long nextStart = System.nanoTime();
   private long warnUntil;
+  private long stoppedNanos;
+  private long nextPortStepDown = System.nanoTime();
 
   /**
    * Registers the step that stops the application. Steps registered later run before it.
@@ -64,8 +74,12 @@ public final class Supervisor implements AutoCloseable {
    * @param lease this node's {@code --primary-lease}
    */
   public Supervisor(
-      ApplicationCommand command, WriteAccess access, Duration lease, ApplicationMeters meters) {
-    this(command, access, lease, meters, new RestartPolicy());
+      ApplicationCommand command,
+      WriteAccess access,
+      Duration lease,
+      ApplicationMeters meters,
+      Upstream upstream) {
+    this(command, access, lease, meters, upstream, new RestartPolicy());
   }
 
   Supervisor(
@@ -73,13 +87,19 @@ public final class Supervisor implements AutoCloseable {
       WriteAccess access,
       Duration lease,
       ApplicationMeters meters,
+      Upstream upstream,
       RestartPolicy policy) {
+    this.upstream = upstream;
+    this.port =
+        new ApplicationPort(
+            upstream.address(), () -> run == null && access.view().role() == WriterRole.STANDBY);
     this.meters = meters;
     this.command = command;
     this.access = access;
     this.lowLease = lease.dividedBy(4);
     this.policy = policy;
     this.thread = JobThread.daemon(command.self() + "-exec", this::supervise);
+    upstream.become(Upstream.State.CLOSED);
     access.watch(changes::release);
     access.beforeRelease(this::release);
   }
@@ -94,6 +114,10 @@ public final class Supervisor implements AutoCloseable {
 
   public State state() {
     return state;
+  }
+
+  public ApplicationPort port() {
+    return port;
   }
 
   /** For how long its present run has been healthy. */
@@ -111,11 +135,14 @@ public final class Supervisor implements AutoCloseable {
     thread.start();
   }
 
-  /** For the status: the last failure, until a run has lasted. */
+  /** For the status: the last failure, until a run has lasted, and a recent bad stop. */
   public List<String> warnings() {
-    return Stream.of(
-            warning,
-            state == State.UNHEALTHY ? "the application does not pass its health check" : null)
+    return Stream.concat(
+            Stream.of(
+                warning,
+                port.warning().orElse(null),
+                state == State.UNHEALTHY ? "the application does not pass its health check" : null),
+            stopWarnings.stream())
         .filter(Objects::nonNull)
         .toList();
   }
@@ -162,16 +189,17 @@ public final class Supervisor implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    port.close();
     changes.release();
     JobThread.awaitEnd(thread);
   }
 
-  private CompletableFuture<Void> release() {
-    CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private CompletableFuture<StepWarnings> release() {
+    CompletableFuture<StepWarnings> stopped = new CompletableFuture<>();
     releases.add(stopped);
     changes.release();
     if (ended || !thread.isAlive()) {
-      stopped.complete(null);
+      stopped.complete(StepWarnings.NONE);
     }
     return stopped;
   }
@@ -189,25 +217,26 @@ public final class Supervisor implements AutoCloseable {
             changes.tryAcquire(idle ? 10 * TICK_MILLIS : TICK_MILLIS, TimeUnit.MILLISECONDS);
         changes.drainPermits();
       }
-      stop("shutdown");
+      stop("shutdown", true);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
       ended = true;
-      releases.forEach(stopped -> stopped.complete(null));
+      releases.forEach(stopped -> stopped.complete(StepWarnings.NONE));
     }
   }
 
   private void step() throws InterruptedException {
     while (!releases.isEmpty()) {
       granted = null;
-      stop("handover or shutdown");
-      releases.remove().complete(null);
+      boolean ran = run != null;
+      stop("handover or shutdown", true);
+      releases.remove().complete(ran ? new StepWarnings(stopWarnings) : StepWarnings.NONE);
     }
     View view = access.view();
     if (hasLostLease(view)) {
       granted = null;
-      stop("lease lost");
+      stop("lease lost", false);
     } else if (view.serving()) {
       granted = view;
     }
@@ -215,7 +244,14 @@ public final class Supervisor implements AutoCloseable {
     if (current != null) {
       watch(current);
     } else if (!awaitsStepDown() && mayStart(view)) {
-      launch(view.term());
+      if (port.isFree()) {
+        launch(view.term());
+      } else {
+        port.obstacle().ifPresent(this::leavePort);
+      }
+    }
+    if (System.nanoTime() - stoppedNanos > BAD_STOP_SHOWN.toNanos()) {
+      stopWarnings = List.of();
     }
     if (view.role() == WriterRole.STANDBY && System.nanoTime() - warnUntil > 0) {
       warning = null;
@@ -243,12 +279,22 @@ public final class Supervisor implements AutoCloseable {
         && System.nanoTime() - nextStart >= 0;
   }
 
+  /** If no other node takes over, the application starts here as soon as the port is free. */
+  private void leavePort(String why) {
+    nextStart = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
+    if (access.view().role() == WriterRole.PRIMARY && System.nanoTime() - nextPortStepDown >= 0) {
+      nextPortStepDown = System.nanoTime() + PORT_ABSENCE.toNanos();
+      steppingDown = access.stepDown(why, PORT_ABSENCE).toCompletableFuture();
+    }
+  }
+
   private void launch(long term) throws InterruptedException {
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
       state = State.STARTING;
-      health = command.health().map(HealthCheck::new);
+      upstream.become(Upstream.State.OPEN);
+      health = command.health().map(config -> new HealthCheck(config, upstream));
       health.ifPresent(HealthCheck::start);
       meters.running(true);
       log.atInfo()
@@ -263,7 +309,7 @@ public final class Supervisor implements AutoCloseable {
   private void watch(ApplicationRun current) throws InterruptedException {
     Optional<String> hang = health.flatMap(HealthCheck::failure);
     if (hang.isPresent()) {
-      stop("health check failed");
+      stop("health check failed", false);
       policy.hung();
       failed(hang.get(), "see its output");
       return;
@@ -281,7 +327,7 @@ public final class Supervisor implements AutoCloseable {
       }
       return;
     }
-    Ending ending = end(current, "TERM");
+    Ending ending = end(current, "TERM", false);
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case WATCHDOG_LOST -> failed("was killed because its watchdog process exited");
@@ -289,13 +335,14 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
-  private void stop(String reason) throws InterruptedException {
+  private void stop(String reason, boolean planned) throws InterruptedException {
     ApplicationRun current = run;
     if (current == null) {
       return;
     }
     log.atInfo().addKeyValue("reason", reason).log("stopping the application");
-    Ending ending = end(current, stopSignal);
+    boolean patient = planned && isWell(current);
+    Ending ending = end(current, stopSignal, patient);
     switch (ending) {
       case LEASE_EXPIRED -> logExpiry();
       case KILLED ->
@@ -305,11 +352,48 @@ public final class Supervisor implements AutoCloseable {
       case EXITED, WATCHDOG_LOST ->
           log.atInfo().addKeyValue("code", current.exitCode()).log("application stopped");
     }
+    if (planned && ending != Ending.EXITED) {
+      String why =
+          ending == Ending.KILLED
+              ? "it did not exit within %d s; raise --exec-grace if it needs longer"
+                  .formatted(command.grace(patient).toSeconds())
+              : "the node lost its lease or its watchdog meanwhile; see its log";
+      stopWarnings =
+          Stream.concat(
+                  stopWarnings.stream(),
+                  Stream.of(
+                      "the application on %s was killed at a handover, and may have lost what it had not saved: %s"
+                          .formatted(command.self(), why)))
+              .toList();
+    }
   }
 
-  private Ending end(ApplicationRun current, String signal) throws InterruptedException {
+  /** Waiting for an application that hangs would only lengthen the outage. */
+  private boolean isWell(ApplicationRun current) throws InterruptedException {
+    if (state == State.UNHEALTHY || health.isEmpty()) {
+      return state != State.UNHEALTHY;
+    }
+    CompletableFuture<Boolean> answers = health.get().stillAnswers();
+    current.waitWhile(() -> !answers.isDone(), System.nanoTime() + LAST_PROBE.toNanos());
+    return answers.getNow(false);
+  }
+
+  private Ending end(ApplicationRun current, String signal, boolean patient)
+      throws InterruptedException {
     health.ifPresent(HealthCheck::close);
-    Ending ending = current.stop(signal, command.grace(false));
+    upstream.become(patient ? Upstream.State.STOPPING : Upstream.State.CLOSED);
+    Ending ending = current.stop(signal, command.grace(patient));
+    upstream.become(Upstream.State.CLOSED);
+    port.found(false);
+    stoppedNanos = System.nanoTime();
+    stopWarnings =
+        current.stopFailure().stream()
+            .map(
+                how ->
+                    "the command of --exec-stop on %s %s; check that the application has stopped"
+                        .formatted(command.self(), how))
+            .toList();
+    stopWarnings.forEach(log::warn);
     run = null;
     state = State.STOPPED;
     healthyFor = Duration.ZERO;

@@ -12,6 +12,8 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -80,30 +82,32 @@ final class Handover {
         .map(Map.Entry::getKey);
   }
 
-  /** Runs on the primary. */
-  void moveTo(int node) {
+  /** Runs on the primary. Returns the warnings of its steps, as the methods below do. */
+  List<String> moveTo(int node) {
     WriterTerm term = role.term();
     if (term.primary() != role.self || role.lease.usable() == 0) {
       throw unavailable("node %d is not the serving primary".formatted(role.self));
     } else if (node == role.self) {
-      return;
+      return List.of();
     }
     String obstacle = candidate(node).join().getObstacle();
     if (!obstacle.isEmpty()) {
       throw unavailable("node %d cannot take over: %s".formatted(node, obstacle));
     }
+    List<String> warnings;
     try {
-      stopWrites();
+      warnings = stopWrites();
       offer(term, node);
     } finally {
       role.resume();
     }
     await(() -> candidate(node).join().getServing(), "node %d does not serve yet".formatted(node));
+    return warnings;
   }
 
   /** Runs on the primary, which stays if no other node can take over. */
-  void moveAway() {
-    successor().ifPresent(this::moveTo);
+  List<String> moveAway() {
+    return successor().map(this::moveTo).orElse(List.of());
   }
 
   private void offer(WriterTerm term, int node) {
@@ -120,11 +124,12 @@ final class Handover {
   }
 
   /** Afterwards the file refuses writes, and all its commits are on a majority. */
-  void stopWrites() {
+  List<String> stopWrites() {
     checkNothingHeldBack();
     role.release(LONGEST, false);
-    runSteps();
+    List<String> warnings = runSteps();
     closeAndSend(SEND);
+    return warnings;
   }
 
   private void closeAndSend(Duration limit) {
@@ -151,10 +156,16 @@ final class Handover {
         "the last commits of node %d are not on a majority".formatted(role.self));
   }
 
-  private void runSteps() {
+  private List<String> runSteps() {
+    List<String> warnings = new ArrayList<>();
     for (Supplier<? extends CompletionStage<?>> step : role.gate.steps()) {
-      get(step.get(), LONGEST, "the application has not stopped");
+      CompletableFuture<?> done = step.get().toCompletableFuture();
+      get(done, LONGEST, "the application has not stopped");
+      if (done.join() instanceof WriteAccess.StepWarnings some) {
+        warnings.addAll(some.texts());
+      }
     }
+    return warnings;
   }
 
   /** Before the node stops. A primary without a successor stays writable, as a writer does. */

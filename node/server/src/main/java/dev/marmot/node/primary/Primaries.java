@@ -20,6 +20,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -151,9 +152,9 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   }
 
   private CompletionStage<PrimaryOrderReply> take(PrimaryOrder order) {
-    return CompletableFuture.runAsync(() -> run(order), jobs)
+    return CompletableFuture.supplyAsync(() -> run(order), jobs)
         .handle(
-            (done, failure) -> {
+            (warnings, failure) -> {
               PrimaryOrderReply.Builder reply =
                   PrimaryOrderReply.newBuilder()
                       .setTerm(voter.known().term())
@@ -161,37 +162,35 @@ public final class Primaries implements WriteAccess, AutoCloseable {
               if (failure != null) {
                 ControlException fault = Faults.of(failure);
                 reply.setError(String.valueOf(fault.getMessage())).setKind(fault.kind().name());
+              } else {
+                reply.addAllWarnings(warnings);
               }
               return reply.build();
             });
   }
 
-  private void run(PrimaryOrder order) {
-    switch (order.getKindCase()) {
-      case MOVE_TO -> {
-        if (order.getMoveTo() == 0) {
-          handover.moveAway();
-        } else {
-          handover.moveTo(order.getMoveTo());
-        }
-      }
+  private List<String> run(PrimaryOrder order) {
+    return switch (order.getKindCase()) {
+      case MOVE_TO ->
+          order.getMoveTo() == 0 ? handover.moveAway() : handover.moveTo(order.getMoveTo());
       case CHOICE -> writers.to(order.getChoice());
       case STOP_WRITES -> {
         Handover.await(
             () -> replica.hasCaughtUp() && role.term().number() >= order.getStopWrites(),
             "node %d has not caught up".formatted(role.self));
-        if (role.term().number() == order.getStopWrites()) {
-          handover.stopWrites();
-        }
+        yield role.term().number() == order.getStopWrites() ? handover.stopWrites() : List.of();
       }
-      case RESUME_WRITES -> role.resume();
+      case RESUME_WRITES -> {
+        role.resume();
+        yield List.of();
+      }
       case KIND_NOT_SET ->
           throw Handover.unavailable("node %d does not know this step".formatted(role.self));
-    }
+    };
   }
 
-  /** Has the primary hand over to a node. */
-  public CompletionStage<Void> move(int to) {
+  /** Has the primary hand over to a node. Like the next three, it completes with warnings. */
+  public CompletionStage<List<String>> move(int to) {
     int primary = voter.known().primary();
     if (primary == 0) {
       throw new ControlException(
@@ -204,14 +203,14 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   }
 
   /** Has a node hand over before it is removed, if it is the primary and another can take over. */
-  public CompletionStage<Void> vacate(int node) {
-    return node == role.self ? CompletableFuture.completedFuture(null) : moveAway(node);
+  public CompletionStage<List<String>> vacate(int node) {
+    return node == role.self ? CompletableFuture.completedFuture(List.of()) : moveAway(node);
   }
 
   /** Has a node hand over, if it is the primary and another can take over. */
-  public CompletionStage<Void> moveAway(int node) {
+  public CompletionStage<List<String>> moveAway(int node) {
     if (node != voter.known().primary()) {
-      return CompletableFuture.completedFuture(null);
+      return CompletableFuture.completedFuture(List.of());
     }
     return handover
         .survey()
@@ -221,12 +220,12 @@ public final class Primaries implements WriteAccess, AutoCloseable {
                     ? writers
                         .order(
                             node, PrimaryOrder.newBuilder().setMoveTo(0).build(), Handover.LONGEST)
-                        .thenAccept(term -> {})
-                    : CompletableFuture.completedFuture(null));
+                        .<List<String>>thenApply(PrimaryOrderReply::getWarningsList)
+                    : CompletableFuture.completedFuture(List.of()));
   }
 
   /** Changes which nodes may write. The first primary is this node, unless another is preferred. */
-  public CompletionStage<Void> choose(WriterChoice choice) {
+  public CompletionStage<List<String>> choose(WriterChoice choice) {
     if (!allowed.getAsBoolean()) {
       throw new ControlException(
           Kind.UNAVAILABLE,
@@ -258,21 +257,28 @@ public final class Primaries implements WriteAccess, AutoCloseable {
             .getKey();
   }
 
-  /** Completes when the nodes that answer show this term or a later one in their files. */
-  private CompletableFuture<Void> settled(long term) {
+  /** Completes when the nodes that answer show the reply's term or a later one in their files. */
+  private CompletableFuture<List<String>> settled(PrimaryOrderReply reply) {
+    long term = reply.getTerm();
     return CompletableFuture.runAsync(
-        () ->
-            Handover.await(
-                () ->
-                    view().term() >= term
-                        && handover.survey().join().values().stream()
-                            .allMatch(
-                                one ->
-                                    !one.getObstacle().isEmpty()
-                                        || one.getLagging()
-                                        || one.getTerm() >= term),
-                "a node has not applied the new term"),
-        jobs);
+            () ->
+                Handover.await(
+                    () ->
+                        view().term() >= term
+                            && handover.survey().join().values().stream()
+                                .allMatch(
+                                    one ->
+                                        !one.getObstacle().isEmpty()
+                                            || one.getLagging()
+                                            || one.getTerm() >= term),
+                    "a node has not applied the new term"),
+            jobs)
+        .thenApply(done -> reply.getWarningsList());
+  }
+
+  /** This node does not take over while its application has an obstacle. That must not block. */
+  public void standsUnless(Supplier<Optional<String>> obstacle) {
+    role.standsUnless(obstacle);
   }
 
   /** Whether this node's options and its vote let it be the primary. */

@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,7 @@ final class RoleKeeper implements AutoCloseable {
       Candidate.newBuilder().setObstacle(Fitness.STARTING).build();
   private volatile Release release = Release.NONE;
   private volatile boolean leaving;
+  private volatile Supplier<Optional<String>> applicationObstacle = Optional::empty;
 
   @GuardedBy("this")
   private long leasedAt = Lease.now();
@@ -105,9 +107,7 @@ final class RoleKeeper implements AutoCloseable {
     Set<Integer> voters = fitness.voters();
     boolean sound = fitness.fault().or(replica::stall).isEmpty();
     Candidate.Builder own = fitness.candidate(voters);
-    if (leaving) {
-      own.setObstacle(STOPPING);
-    }
+    own.setObstacle(obstacle(own.getObstacle()));
     Election.Situation situation = new Election.Situation(term, voters, own.build(), sound);
     long now = Lease.now();
     long next = election.step(situation, now);
@@ -120,6 +120,18 @@ final class RoleKeeper implements AutoCloseable {
     pause = view.readable() ? pause : STARTING_MILLIS;
     long usable = lease.usable();
     return Math.max(1, Math.min(Math.min(pause, next - now), usable > 0 ? usable : pause));
+  }
+
+  void standsUnless(Supplier<Optional<String>> obstacle) {
+    applicationObstacle = obstacle;
+  }
+
+  /** A cluster needs its first primary even if no node can run the application. */
+  private String obstacle(String unfit) {
+    if (leaving) {
+      return STOPPING;
+    }
+    return unfit.isEmpty() && term().hasPrimary() ? applicationObstacle.get().orElse("") : unfit;
   }
 
   private synchronized void refresh() {
@@ -220,7 +232,7 @@ final class RoleKeeper implements AutoCloseable {
     Candidate.Builder now = last.toBuilder();
     if (last.getObstacle().equals(Fitness.STARTING)) {
       // A node reports ready before its next step, and may be asked to take over at once.
-      now.setObstacle(leaving ? STOPPING : fitness.obstacle(fitness.voters()));
+      now.setObstacle(obstacle(fitness.obstacle(fitness.voters())));
     }
     return now.setSwitching(election.isBidding() || term().number() != last.getTerm()).build();
   }

@@ -2,6 +2,7 @@ package dev.marmot.node.primary;
 
 import dev.marmot.raft.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,7 +27,8 @@ public interface WriteAccess {
    * Registers a step that ends the application's writes. The steps run before a handover, before
    * this node becomes a standby by a switch, and before it stops. They run one after the other, the
    * last registered first, once {@link View#serving} is false. The lease is renewed meanwhile, and
-   * the last commits are sent afterwards. Each step must complete within a limit of its own.
+   * the last commits are sent afterwards. Each step must complete within a limit of its own, and
+   * may do so with {@link StepWarnings}.
    */
   void beforeRelease(Supplier<? extends CompletionStage<?>> step);
 
@@ -43,6 +45,11 @@ public interface WriteAccess {
    * @return fails if no other node can take over, or if all nodes write
    */
   CompletionStage<Void> stepDown(String why, Duration pause);
+
+  /** What went wrong in a step, for the operator who asked for the handover. Immutable. */
+  record StepWarnings(List<String> texts) {
+    public static final StepWarnings NONE = new StepWarnings(List.of());
+  }
 
   /** Proof that what the application committed for one request cannot be lost. */
   @FunctionalInterface

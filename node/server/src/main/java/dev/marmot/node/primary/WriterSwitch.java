@@ -12,6 +12,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.WriterTerm;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -44,10 +45,11 @@ final class WriterSwitch {
         && term.standbyWrites() == choice.getStandbyWrites();
   }
 
-  void to(WriterChoice choice) {
+  /** Returns the warnings of the nodes that have stopped their applications. */
+  List<String> to(WriterChoice choice) {
     WriterTerm term = role.term();
     if (isInForce(choice, term)) {
-      return;
+      return List.of();
     } else if (term.hasPrimary() && term.primary() != role.self) {
       throw Handover.unavailable("node %d is not the primary any more".formatted(role.self));
     }
@@ -58,20 +60,24 @@ final class WriterSwitch {
     // Its unsent rows have keys from no block and do not merge, so they would replace others' rows.
     boolean stopsItself = term.hasPrimary() && !choice.getOnePrimary() && !choice.getForce();
     boolean done = false;
+    List<String> warnings = new ArrayList<>();
     try {
       role.election.bid(true);
       Handover.await(
           () -> role.lease.usable() > 0 || role.term().number() != term.number(),
           "no majority grants the lease");
       if (!stopping.isEmpty()) {
+        List<PrimaryOrderReply> replies = stop(stopping, term);
+        replies.forEach(reply -> warnings.addAll(reply.getWarningsList()));
         // A single writer sends whole rows, which would displace the rows that they conflict with.
-        handover.merge(stop(stopping, term));
+        handover.merge(replies.stream().mapToLong(PrimaryOrderReply::getPosition).max().orElse(0));
       }
       if (stopsItself) {
-        handover.stopWrites();
+        warnings.addAll(handover.stopWrites());
       }
       begin(term, choice);
       done = true;
+      return warnings;
     } finally {
       role.election.bid(false);
       if (stopsItself) {
@@ -124,24 +130,20 @@ final class WriterSwitch {
     return all.keySet().stream().filter(node -> !away.contains(node)).toList();
   }
 
-  /** Returns a position that their commits precede. */
-  private long stop(List<Integer> nodes, WriterTerm term) {
+  /** Each reply has a position that its node's commits precede. */
+  private List<PrimaryOrderReply> stop(List<Integer> nodes, WriterTerm term) {
     PrimaryOrder stop = PrimaryOrder.newBuilder().setStopWrites(term.number()).build();
     List<CompletableFuture<PrimaryOrderReply>> replies =
-        nodes.stream().map(node -> ask(node, stop, Handover.LONGEST)).toList();
+        nodes.stream().map(node -> order(node, stop, Handover.LONGEST)).toList();
     Handover.get(
         CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new)),
         Handover.LONGEST,
         "another node cannot end its writes");
-    return replies.stream().mapToLong(reply -> reply.join().getPosition()).max().orElse(0);
+    return replies.stream().map(CompletableFuture::join).toList();
   }
 
-  /** Has a node take a step, and fails as that step does. Completes with its newest term. */
-  CompletableFuture<Long> order(int node, PrimaryOrder order, Duration limit) {
-    return ask(node, order, limit).thenApply(PrimaryOrderReply::getTerm);
-  }
-
-  private CompletableFuture<PrimaryOrderReply> ask(int node, PrimaryOrder order, Duration limit) {
+  /** Has a node take a step, and fails as that step does. */
+  CompletableFuture<PrimaryOrderReply> order(int node, PrimaryOrder order, Duration limit) {
     return LeaseCalls.ORDER
         .call(raft.to(new NodeId(node)), order, limit)
         .handle(

@@ -55,12 +55,13 @@ public final class HttpProxy implements AutoCloseable {
       ProxyConfig config,
       WriteAccess access,
       Function<NodeId, PeerMethod.Callee> nodes,
+      Upstream upstream,
       MeterRegistry registry) {
     this.config = config;
     this.meters = new ProxyMeters(registry);
     this.heads = new RequestHeads(config);
     this.connections = new ClientConnections(config.bounds());
-    this.application = new LocalApplication(loop, config, access, meters);
+    this.application = new LocalApplication(loop, config, access, upstream, meters);
     this.router = new Router(loop, config, access, application, new Forwarder(loop, nodes, config));
     this.calls = new ProxyCalls(loop, application);
     this.server =
@@ -92,9 +93,10 @@ public final class HttpProxy implements AutoCloseable {
       ProxyConfig config,
       WriteAccess access,
       Function<NodeId, PeerMethod.Callee> nodes,
+      Upstream upstream,
       MeterRegistry registry)
       throws IOException {
-    HttpProxy proxy = new HttpProxy(config, access, nodes, registry);
+    HttpProxy proxy = new HttpProxy(config, access, nodes, upstream, registry);
     Address bind = config.listen();
     try {
       String host = InetAddress.getByName(bind.host()).getHostAddress();
@@ -183,6 +185,7 @@ public final class HttpProxy implements AutoCloseable {
     long now = System.nanoTime();
     List.copyOf(exchanges).forEach(exchange -> exchange.expire(now));
     connections.expire(now);
+    application.reportStalls();
     calls.expire(Duration.ofSeconds(stalledSeconds(config)));
     meters.sample(router.held(), connections.count());
   }

@@ -19,6 +19,7 @@ import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,18 +46,26 @@ final class LocalApplication {
   private static final int KEEP_ALIVE_SECONDS = 1;
 
   private static final int EVICTION_MILLIS = 250;
+  private static final String NOT_LISTENING = "the application does not accept connections";
 
   private final ProxyLoop loop;
   private final ProxyConfig config;
   private final WriteAccess access;
+  private final Upstream upstream;
   private final ProxyMeters meters;
   private final HttpClient client;
   private final PositionWaits positions;
-  private final Set<LocalExchange> inFlight = new HashSet<>();
+  private final Set<LocalExchange> inFlight = new LinkedHashSet<>();
   private final Set<LocalExchange> awaited = new HashSet<>();
   private @Nullable Promise<Void> drained;
 
-  LocalApplication(ProxyLoop loop, ProxyConfig config, WriteAccess access, ProxyMeters meters) {
+  LocalApplication(
+      ProxyLoop loop,
+      ProxyConfig config,
+      WriteAccess access,
+      Upstream upstream,
+      ProxyMeters meters) {
+    this.upstream = upstream;
     this.loop = loop;
     this.config = config;
     this.access = access;
@@ -124,9 +133,16 @@ final class LocalApplication {
   /** Admits an exchange and connects. Nothing is sent yet. */
   Future<HttpClientRequest> connect(LocalExchange exchange, ProxyRequest head) {
     View view = access.view();
+    if (isHandingOver()) {
+      return Future.failedFuture(ProxyFault.handingOver());
+    }
     if (!view.serving() && (exchange.needsWriter() || !view.readable())) {
       return Future.failedFuture(ProxyFault.retryable("no node accepts this request now", null));
     }
+    if (upstream.state() != Upstream.State.OPEN) {
+      return Future.failedFuture(ProxyFault.retryable(NOT_LISTENING, null));
+    }
+    upstream.waiting();
     inFlight.add(exchange);
     Address address = config.application();
     return client
@@ -136,10 +152,34 @@ final class LocalApplication {
                 .setPort(address.port())
                 .setMethod(HttpMethod.valueOf(head.getMethod()))
                 .setURI(head.getTarget()))
-        .recover(
-            failure ->
-                Future.failedFuture(
-                    ProxyFault.retryable("the application does not accept connections", failure)));
+        .recover(failure -> Future.failedFuture(ProxyFault.retryable(NOT_LISTENING, failure)));
+  }
+
+  boolean isHandingOver() {
+    return upstream.state() == Upstream.State.STOPPING
+        && access.view().role() == WriterRole.PRIMARY;
+  }
+
+  /** The application has sent a part of a response. */
+  void answered() {
+    upstream.progressed();
+  }
+
+  /**
+   * A long upload has advanced. The kernel takes bytes for a hung application too, so only the
+   * oldest request counts: the one that an application with a single thread works on.
+   */
+  void uploaded(LocalExchange exchange) {
+    if (inFlight.stream().filter(one -> !one.isEndless()).limit(1).anyMatch(exchange::equals)) {
+      upstream.progressed();
+    }
+  }
+
+  /** Requests may still wait after another one has advanced. */
+  void reportStalls() {
+    if (inFlight.stream().anyMatch(LocalExchange::awaitsResponse)) {
+      upstream.waiting();
+    }
   }
 
   WriteAccess.Receipt begin() {

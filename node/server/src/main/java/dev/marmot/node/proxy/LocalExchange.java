@@ -12,6 +12,7 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpClosedException;
 import io.vertx.core.net.impl.ConnectionBase;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -20,12 +21,14 @@ import org.jspecify.annotations.Nullable;
 /** An exchange with this node's application. No byte of the response leaves it unconfirmed. */
 final class LocalExchange implements Exchange {
   private static final int FIRST_FINAL_STATUS = 200;
+  private static final Duration LONG_UPLOAD = Duration.ofSeconds(1);
 
   private final LocalApplication application;
   private final boolean needsWriter;
   private final Promise<ProxyResponse> head = Promise.promise();
   private final Abort abort = new Abort();
   private final BodyBuffer body;
+  private final long begunNanos = System.nanoTime();
   private @Nullable Sent sent;
   private long reached;
   private boolean requestEnded;
@@ -51,6 +54,10 @@ final class LocalExchange implements Exchange {
 
   boolean isEndless() {
     return head.future().succeeded() && HeaderFields.isEndless(head.future().result());
+  }
+
+  boolean awaitsResponse() {
+    return requestEnded && !head.future().isComplete();
   }
 
   private Sent sent() {
@@ -106,10 +113,15 @@ final class LocalExchange implements Exchange {
   }
 
   private void receive(HttpClientResponse response, boolean websocket) {
+    application.answered();
     int status = response.statusCode();
     upgraded = websocket && status == HeaderFields.SWITCHING_PROTOCOLS;
     response
-        .handler(body::add)
+        .handler(
+            bytes -> {
+              application.answered();
+              body.add(bytes);
+            })
         .endHandler(end -> body.end())
         .exceptionHandler(
             failure -> {
@@ -162,7 +174,14 @@ final class LocalExchange implements Exchange {
   private Future<Void> writeBody(ProxyPart part) {
     HttpClientRequest request = sent().request();
     if (!part.getLast()) {
-      return request.write(BodyBuffer.bytes(part));
+      return request
+          .write(BodyBuffer.bytes(part))
+          .onSuccess(
+              written -> {
+                if (System.nanoTime() - begunNanos > LONG_UPLOAD.toNanos()) {
+                  application.uploaded(this);
+                }
+              });
     }
     return (part.getData().isEmpty() ? request.end() : request.end(BodyBuffer.bytes(part)))
         .onSuccess(written -> requestEnded = true);

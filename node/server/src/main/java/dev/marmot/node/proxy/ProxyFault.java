@@ -18,6 +18,8 @@ final class ProxyFault extends RuntimeException {
   enum Delivery {
     /** The application has not seen it, and another attempt may succeed. */
     RETRYABLE,
+    /** The same, once the primary's application has exited. */
+    HANDING_OVER,
     /** The application has not seen it. */
     REFUSED,
     /** It may have had an effect, so it is never sent again. */
@@ -32,6 +34,11 @@ final class ProxyFault extends RuntimeException {
 
   static ProxyFault retryable(String reason, @Nullable Throwable cause) {
     return new ProxyFault(UNAVAILABLE, Delivery.RETRYABLE, reason, cause);
+  }
+
+  static ProxyFault handingOver() {
+    return new ProxyFault(
+        UNAVAILABLE, Delivery.HANDING_OVER, "the application is stopping for a handover", null);
   }
 
   static ProxyFault refused(int status, String reason) {
@@ -50,6 +57,9 @@ final class ProxyFault extends RuntimeException {
   }
 
   static ProxyFault of(ProxyError error) {
+    if (error.getHandingOver()) {
+      return handingOver();
+    }
     return new ProxyFault(
         error.getStatus(),
         error.getSent() ? Delivery.UNKNOWN : Delivery.RETRYABLE,
@@ -65,6 +75,10 @@ final class ProxyFault extends RuntimeException {
     return delivery;
   }
 
+  boolean isRetryable() {
+    return delivery == Delivery.RETRYABLE || delivery == Delivery.HANDING_OVER;
+  }
+
   boolean sent() {
     return delivery == Delivery.UNKNOWN;
   }
@@ -74,6 +88,7 @@ final class ProxyFault extends RuntimeException {
         .setStatus(status)
         .setReason(String.valueOf(getMessage()))
         .setSent(sent())
+        .setHandingOver(delivery == Delivery.HANDING_OVER)
         .build();
   }
 

@@ -1,5 +1,6 @@
 package dev.marmot.node.proxy;
 
+import dev.marmot.node.config.ProxyConfig;
 import dev.marmot.proto.v1.ProxyPart;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -16,15 +17,17 @@ final class RoutedExchange implements Exchange {
   private static final long LONGEST_PAUSE_MILLIS = 100;
 
   private final Router router;
-  private final long deadlineNanos;
+  private final ProxyConfig.Bounds bounds;
+  private final long begunNanos = System.nanoTime();
   private final Promise<Void> opened = Promise.promise();
   private @Nullable Exchange current;
   private long pauseMillis = FIRST_PAUSE_MILLIS;
+  private long handoverNanos;
   private boolean closed;
 
-  RoutedExchange(Router router, long deadlineNanos) {
+  RoutedExchange(Router router, ProxyConfig.Bounds bounds) {
     this.router = router;
-    this.deadlineNanos = deadlineNanos;
+    this.bounds = bounds;
   }
 
   /** Whether an application may have seen the request. */
@@ -63,7 +66,7 @@ final class RoutedExchange implements Exchange {
             failure -> {
               ProxyFault fault = ProxyFault.of(failure);
               chosen.close();
-              if (fault.delivery() == ProxyFault.Delivery.RETRYABLE) {
+              if (fault.isRetryable()) {
                 current = null;
                 retry(first, fault, chosen instanceof LocalExchange);
               } else {
@@ -73,7 +76,11 @@ final class RoutedExchange implements Exchange {
   }
 
   private void retry(ProxyPart first, ProxyFault fault, boolean preferPrimary) {
-    if (System.nanoTime() - deadlineNanos >= 0 || !router.mayHold()) {
+    long waited = System.nanoTime() - begunNanos;
+    if (fault.delivery() == ProxyFault.Delivery.HANDING_OVER) {
+      handoverNanos = Math.min(waited, bounds.handover().toNanos());
+    }
+    if (waited - handoverNanos >= bounds.hold().toNanos() || !router.mayHold()) {
       opened.fail(fault);
       return;
     }

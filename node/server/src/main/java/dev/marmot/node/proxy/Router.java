@@ -38,7 +38,7 @@ final class Router {
   }
 
   RoutedExchange exchange() {
-    return new RoutedExchange(this, System.nanoTime() + config.bounds().hold().toNanos());
+    return new RoutedExchange(this, config.bounds());
   }
 
   /**
@@ -49,7 +49,7 @@ final class Router {
   Optional<Exchange> choose(ProxyRequest request, boolean preferPrimary) {
     View view = access.view();
     boolean anywhere = !request.getWrites() && !config.routing().forwardAll();
-    if (view.serving()) {
+    if (view.serving() || application.isHandingOver()) {
       return Optional.of(application.exchange(!anywhere));
     }
     Optional<NodeId> primary = view.primary().filter(node -> view.role() == WriterRole.STANDBY);

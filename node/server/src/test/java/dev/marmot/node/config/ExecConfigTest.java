@@ -41,6 +41,25 @@ class ExecConfigTest {
   }
 
   @Test
+  void stopCommand_isNeverShown() {
+    NodeConfig config = load("exec", "serve", "exec-stop", "halt --password=hunter2");
+
+    assertThat(config.options()).containsEntry("exec-stop", "set");
+    assertThat(config.toString()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void grace_dependsOnHealthUnlessItIsGiven() {
+    ExecConfig usual = load("exec", "serve").availability().exec().orElseThrow();
+    ExecConfig given =
+        load("exec", "serve", "exec-grace", "9s").availability().exec().orElseThrow();
+
+    assertThat(usual.grace(true)).hasSeconds(30);
+    assertThat(usual.grace(false)).hasSeconds(5);
+    assertThat(given.grace(true)).isEqualTo(given.grace(false)).hasSeconds(9);
+  }
+
+  @Test
   void badValues_areAllReported() {
     assertThatThrownBy(() -> load("exec", " ", "exec-grace", "2h", "exec-env", "A=1"))
         .hasMessageContainingAll("must be a command line", "at most 1h", "names of variables");

@@ -7,7 +7,11 @@ import com.sun.net.httpserver.HttpServer;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.HealthConfig;
+import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.proxy.Upstream;
+import dev.marmot.proto.v1.NodeSummary;
+import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.NodeId;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -31,6 +35,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Real processes under a lease that the test controls. */
 class SupervisorTest {
@@ -47,6 +53,7 @@ class SupervisorTest {
 
   @TempDir Path folder = Path.of("");
   private Optional<HealthConfig> health = Optional.empty();
+  private Upstream upstream = new Upstream(Optional.empty());
   private final ScriptedAccess access = new ScriptedAccess();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final ApplicationMeters meters = new ApplicationMeters(registry);
@@ -54,7 +61,11 @@ class SupervisorTest {
   /** Replaced by each test that runs an application. */
   private Supervisor supervisor =
       new Supervisor(
-          command("true", Duration.ZERO), new ScriptedAccess(), ScriptedAccess.LEASE, meters);
+          command("true", Duration.ZERO),
+          new ScriptedAccess(),
+          ScriptedAccess.LEASE,
+          meters,
+          upstream);
 
   @AfterEach
   void close() {
@@ -123,8 +134,10 @@ class SupervisorTest {
     access.become(WriterRole.PRIMARY, 1, true);
     List<Long> pids = started(1);
 
-    access.release().get();
+    Object reported = access.release().get();
 
+    assertThat(supervisor.warnings()).singleElement().asString().contains("killed", "--exec-grace");
+    assertThat(reported).isEqualTo(new WriteAccess.StepWarnings(supervisor.warnings()));
     assertThat(lines("events")).containsExactly("TERM");
     assertThat(pids).hasSize(3).noneMatch(SupervisorTest::lives);
   }
@@ -147,7 +160,11 @@ class SupervisorTest {
   void pausedSupervisor_isCoveredByTheWatchdog() {
     supervisor =
         new Supervisor(
-            command(STUBBORN, Duration.ofHours(1)), access, Duration.ofSeconds(1), meters);
+            command(STUBBORN, Duration.ofHours(1)),
+            access,
+            Duration.ofSeconds(1),
+            meters,
+            upstream);
     supervisor.start();
     access.become(WriterRole.PRIMARY, 1, true);
     List<Long> pids = started(1);
@@ -269,7 +286,8 @@ class SupervisorTest {
     server.start();
     int port = server.getAddress().getPort();
     try (HealthCheck any =
-        new HealthCheck(health(port, Optional.empty(), Duration.ofHours(1)).orElseThrow())) {
+        new HealthCheck(
+            health(port, Optional.empty(), Duration.ofHours(1)).orElseThrow(), upstream)) {
       any.start();
       until(any::isHealthy);
       health = health(port, Optional.of("/up"), Duration.ofHours(1));
@@ -283,6 +301,83 @@ class SupervisorTest {
       assertThat(supervisor.warnings()).singleElement().asString().contains("(status 503)");
     } finally {
       server.stop(0);
+    }
+  }
+
+  @Test
+  void withoutAPath_onlyAStallIsProbed() throws Exception {
+    AtomicInteger requests = new AtomicInteger();
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        exchange -> {
+          if (requests.incrementAndGet() == 1) { // afterwards it hangs
+            exchange.sendResponseHeaders(501, -1);
+            exchange.close();
+          }
+        });
+    server.start();
+    HealthConfig config =
+        health(server.getAddress().getPort(), Optional.empty(), Duration.ofHours(1)).orElseThrow();
+    upstream = new Upstream(Optional.of(config.address()));
+    try (HealthCheck check = new HealthCheck(config, upstream)) {
+      check.start();
+      until(() -> check.healthyFor().compareTo(config.timeout()) > 0);
+      assertThat(requests).hasValue(0);
+
+      upstream.waiting();
+      until(() -> upstream.stalledSince().isEmpty());
+      assertThat(requests).hasValue(1);
+
+      upstream.waiting();
+      until(() -> check.failure().isPresent());
+      upstream.progressed();
+      assertThat(check.failure()).isEmpty();
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  @Test
+  void earlierListener_keepsTheApplicationAndTheProxyWaiting() throws IOException {
+    try (ServerSocket foreign = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      upstream = new Upstream(Optional.of(new Address("127.0.0.1", foreign.getLocalPort())));
+      supervise(POLITE);
+      access.become(WriterRole.PRIMARY, 1, true);
+
+      until(() -> !access.stepDowns.isEmpty());
+      assertThat(supervisor.warnings()).singleElement().asString().contains("another program");
+      assertThat(upstream.state()).isEqualTo(Upstream.State.CLOSED);
+      assertThat(lines("starts")).isEmpty();
+    }
+
+    until(() -> upstream.state() == Upstream.State.OPEN);
+    assertThat(supervisor.warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "127.0.0.1, 127.0.0.1:PORT, false",
+    "127.0.0.1, '', false",
+    "127.0.0.1, 127.0.0.1:1, true",
+    "198.51.100.77, 127.0.0.1:PORT, true"
+  })
+  void standby_reportsAListenerUnlessItSharesMachineAndPort(
+      String host, String theirs, boolean reported) throws IOException {
+    try (ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      Address own = new Address("127.0.0.1", listener.getLocalPort());
+      NodeSummary other =
+          NodeSummary.newBuilder()
+              .setApplication("HEALTHY")
+              .setProxy(ProxySummary.getDefaultInstance())
+              .setApplicationAddress(theirs.replace("PORT", Integer.toString(own.port())))
+              .build();
+      try (ApplicationPort port = new ApplicationPort(Optional.of(own), () -> true)) {
+        port.look(own, List.of(new ApplicationPort.Server(host, Optional.of(other))));
+
+        assertThat(port.obstacle().isPresent()).isEqualTo(reported);
+      }
     }
   }
 
@@ -322,7 +417,8 @@ class SupervisorTest {
   private void supervise(String script, Duration grace) {
     RestartPolicy policy = new RestartPolicy(Duration.ofMillis(1), Duration.ofHours(1));
     supervisor =
-        new Supervisor(command(script, grace), access, ScriptedAccess.LEASE, meters, policy);
+        new Supervisor(
+            command(script, grace), access, ScriptedAccess.LEASE, meters, upstream, policy);
     supervisor.start();
   }
 

@@ -23,10 +23,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 
 /** Proxies that are connected by real peer links. The test plays their clients and applications. */
 final class ProxiedNodes implements AutoCloseable {
@@ -38,9 +40,13 @@ final class ProxiedNodes implements AutoCloseable {
   private final List<Member> members = new CopyOnWriteArrayList<>();
   private final Deque<AutoCloseable> opened = new ConcurrentLinkedDeque<>();
 
+  /** For limits that no options give. */
+  UnaryOperator<ProxyConfig.Bounds> bounds = UnaryOperator.identity();
+
   final class Proxied {
     final FakeAccess access = new FakeAccess();
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+    final Upstream upstream = new Upstream(Optional.empty());
     final HttpProxy proxy;
     final PeerServer peers;
     ServerSocket application = keep(new ServerSocket(0, 50, LOOPBACK));
@@ -67,11 +73,11 @@ final class ProxiedNodes implements AutoCloseable {
               new Address("127.0.0.1", 0),
               given.application(),
               given.routing(),
-              given.bounds(),
+              bounds.apply(given.bounds()),
               given.trusted());
       proxy =
           HttpProxy.open(
-              config, access, keep(new BulkLinks(identity, () -> members))::to, registry);
+              config, access, keep(new BulkLinks(identity, () -> members))::to, upstream, registry);
       keep(proxy);
       Map<String, PeerHandler> handlers =
           new HashMap<>(HttpProxy.handlers(CompletableFuture.completedFuture(proxy)));

@@ -6,10 +6,12 @@ import static dev.marmot.node.proxy.ProxiedNodes.POST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.marmot.node.config.ProxyConfig;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.proxy.ProxiedNodes.Proxied;
 import dev.marmot.node.proxy.ProxiedNodes.Route;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -70,6 +72,46 @@ class ProxyGuaranteesTest {
                         .counter()
                         .count()
                     == 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void request_outwaitsItsHoldWhileTheApplicationExits(boolean forwarded) throws Exception {
+    nodes.bounds =
+        usual ->
+            new ProxyConfig.Bounds(
+                Duration.ofSeconds(1),
+                usual.handover(),
+                usual.timeout(),
+                usual.bodyBytes(),
+                usual.connections());
+    Route route = nodes.route(forwarded, Map.of());
+    route.primary().upstream.become(Upstream.State.STOPPING);
+    HttpSocket client = route.entry().request(POST);
+    Thread.sleep(1500); // longer than the hold
+    assertThat(client.isQuiet()).isTrue();
+
+    route.primary().upstream.become(Upstream.State.CLOSED);
+
+    assertThat(client.message()).startsWith("HTTP/1.1 503").contains("not-sent");
+    assertThat(route.primary().isLeftAlone()).as("a listener that is not the application").isTrue();
+  }
+
+  @Test
+  void stall_lastsUntilAnyPartOfAResponse() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    HttpSocket client = node.request(GET);
+    HttpSocket export = node.accept();
+    export.message();
+    assertThat(node.upstream.stalledSince()).isPresent();
+    export.send("HTTP/1.1 200 OK\nContent-Length: 9\n\n");
+    client.head();
+    assertThat(node.upstream.stalledSince()).isEmpty();
+    node.upstream.waiting();
+
+    export.send(".");
+
+    await().until(() -> node.upstream.stalledSince().isEmpty());
   }
 
   @Test

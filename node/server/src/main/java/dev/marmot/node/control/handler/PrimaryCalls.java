@@ -52,17 +52,29 @@ record PrimaryCalls(RaftNode raft, Primaries primaries, Supplier<PrimaryReply.Bu
       throw ClusterFaults.invalid(
           "to: must be a member; see `marmot status` (got %d)".formatted(request.getTo()));
     }
-    return primaries.move(request.getTo()).thenApply(done -> status.get().build());
+    return primaries
+        .move(request.getTo())
+        .thenApply(warnings -> status.get().addAllWarnings(warnings).build());
   }
 
   /** The primary hands over before it is removed. */
   CompletionStage<RemoveReply> remove(RemoveHandler handler, RemoveRequest request) {
-    return primaries.vacate(request.getNode()).thenCompose(done -> handler.remove(request));
+    return primaries
+        .vacate(request.getNode())
+        .thenCompose(
+            warnings ->
+                handler
+                    .remove(request)
+                    .thenApply(reply -> reply.toBuilder().addAllWarnings(warnings).build()));
   }
 
   CompletionStage<DrainReply> drain(ShardsHandler shards, DrainRequest request) {
     return shards
         .drain(request)
-        .thenCompose(reply -> primaries.moveAway(reply.getNode()).thenApply(done -> reply));
+        .thenCompose(
+            reply ->
+                primaries
+                    .moveAway(reply.getNode())
+                    .thenApply(warnings -> reply.toBuilder().addAllWarnings(warnings).build()));
   }
 }

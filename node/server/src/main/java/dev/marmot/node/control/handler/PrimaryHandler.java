@@ -46,7 +46,9 @@ record PrimaryHandler(NodeParts node) {
             .setStandbyWrites(one && standbys)
             .setForce(request.getForce())
             .build();
-    return node.primaries().choose(choice).thenApply(done -> status().build());
+    return node.primaries()
+        .choose(choice)
+        .thenApply(warnings -> status().addAllWarnings(warnings).build());
   }
 
   private static boolean isSecond(String field, String given, String first, String second) {

@@ -1,0 +1,69 @@
+package dev.marmot.node.proxy;
+
+import dev.marmot.node.config.Address;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * What the proxy and the supervisor tell each other about this node's application. Times are those
+ * of {@link System#nanoTime}. Thread-safe.
+ */
+public final class Upstream {
+  private final Optional<Address> address;
+  private volatile State state = State.OPEN;
+  private OptionalLong stalledSince = OptionalLong.empty();
+  private OptionalLong lastProgress = OptionalLong.empty();
+
+  /** Whether the application may get requests. One that is not supervised is always open. */
+  public enum State {
+    OPEN,
+    /** It has its time to exit before a handover, for which requests wait. */
+    STOPPING,
+    /** It does not run, so whatever listens at its address is another program. */
+    CLOSED
+  }
+
+  /**
+   * @param address empty without a proxy
+   */
+  public Upstream(Optional<Address> address) {
+    this.address = address;
+  }
+
+  public Optional<Address> address() {
+    return address;
+  }
+
+  public State state() {
+    return state;
+  }
+
+  /** Forgets the requests so far. */
+  public synchronized void become(State next) {
+    stalledSince = OptionalLong.empty();
+    lastProgress = OptionalLong.empty();
+    state = next;
+  }
+
+  /** A request waits for the application. That counts even after its client has given up. */
+  public synchronized void waiting() {
+    if (stalledSince.isEmpty()) {
+      stalledSince = OptionalLong.of(System.nanoTime());
+    }
+  }
+
+  /** The application has advanced some request. */
+  public synchronized void progressed() {
+    stalledSince = OptionalLong.empty();
+    lastProgress = OptionalLong.of(System.nanoTime());
+  }
+
+  /** When a request first waited after the last progress. */
+  public synchronized OptionalLong stalledSince() {
+    return stalledSince;
+  }
+
+  public synchronized OptionalLong lastProgress() {
+    return lastProgress;
+  }
+}
