@@ -17,7 +17,7 @@ from .server import FAULTS
 from .workload import Workload
 from .workloads import WORKLOADS
 
-RECIPES = {**recipes.RECIPES, DokuWiki.name: DokuWiki()}
+RECIPES: dict[str, recipes.Recipe] = {**recipes.RECIPES, DokuWiki.name: DokuWiki()}
 COLUMNS = (*FAULTS, "acknowledged", "failed", "rolled back", "election s", "outage s")
 
 

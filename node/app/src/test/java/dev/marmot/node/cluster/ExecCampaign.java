@@ -32,7 +32,8 @@ class ExecCampaign {
 
   @Test
   void application_followsThePrimary_andNeverOutlivesIt(@TempDir Path directory) throws Exception {
-    List<String> options = List.of("--shards=1", "--writers=primary", "--exec-grace=5s", "--exec=" + APPLICATION);
+    List<String> options =
+        List.of("--shards=1", "--writers=primary", "--exec-grace=5s", "--exec=" + APPLICATION);
     try (Cluster cluster =
         new Cluster(directory, "CREATE TABLE t(n INTEGER PRIMARY KEY)", options).start()) {
       Started first = started(cluster, 0);

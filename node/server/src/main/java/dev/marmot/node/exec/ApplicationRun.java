@@ -153,7 +153,8 @@ final class ApplicationRun {
     if (!groupLives()) { // until then, a parent may be stopping its children in its own order
       ProcessTable.handles(pids()).forEach(ProcessHandle::destroy);
       // A listing can miss a process that is being adopted; the subreaper stays for it.
-      waitWhile(() -> watchdog.isAlive() && (processes.child().isAlive() || !pids().isEmpty()), end);
+      waitWhile(
+          () -> watchdog.isAlive() && (processes.child().isAlive() || !pids().isEmpty()), end);
     }
     boolean guarded = watchdog.isAlive();
     boolean lives = groupLives() || !pids().isEmpty();
