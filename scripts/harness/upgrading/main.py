@@ -77,7 +77,7 @@ def main() -> None:
     parser = command.parser("check upgrade", f"""\
 Builds an earlier release, runs three nodes of it, and upgrades them to this version: from format 1 ({RELEASES[1]})
 after all have stopped, otherwise one by one while applications write. Without a commit, checks every release.
-Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or acknowledged file was lost.""")
+Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
     parser.add_argument("names", nargs="*", help=f"from format 3 on, only these of {', '.join(SCENARIOS[4])};"
