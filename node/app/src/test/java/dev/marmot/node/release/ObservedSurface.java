@@ -176,7 +176,7 @@ record ObservedSurface(
   private void write(String[] nameAndText) throws IOException {
     Files.writeString(
         directory.resolve(nameAndText[0]),
-        nameAndText[1].replace("\\n", "\n").replace("$dir", directory.toString()));
+        String.join(" ", cluster.words(nameAndText[1].replace("\\n", "\n"))));
   }
 
   /** Waits for a text in an answer, unless the release has no such route. */
