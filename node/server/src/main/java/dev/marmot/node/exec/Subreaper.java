@@ -36,11 +36,12 @@ final class Subreaper {
 
   /** Becomes the command, as a subreaper. */
   public static void main(String[] command) throws IOException {
+    boolean adopts = Libc.becomeSubreaper(); // first, because loading JNA opens files
     Stream.of(Objects.requireNonNull(new File("/proc/self/fd").list()))
         .map(Integer::valueOf)
         .filter(descriptor -> descriptor > 2)
         .forEach(Libc::closeOnExec);
-    if (!Libc.becomeSubreaper() || !Libc.exec(command)) {
+    if (!adopts || !Libc.exec(command)) {
       throw new IOException("cannot start a subreaper: error " + Native.getLastError());
     }
   }
