@@ -6,6 +6,7 @@ import argparse
 import os
 import shutil
 import sys
+import time
 
 from .node import SCRIPTS
 
@@ -63,6 +64,8 @@ The options from --protocol on run a narrower simulation instead.""")
                       help="three applications write the same rows; one server is the oracle")
     made.add_argument("--pairs", action="store_const", const="true",
                       help="pairs of concurrent statements, 50 on each random schema; prints the share of each outcome")
+    made.add_argument("--cuts", action="store_const", const="true",
+                      help="a directory under constant writes; each cut must be a state that a crash could leave")
     chosen = made.parse_args()
     tests = ("LongSimulator", "LongSimulator")
     if chosen.protocol or chosen.length or chosen.steps:
@@ -79,9 +82,13 @@ The options from --protocol on run a narrower simulation instead.""")
         tests = ("LongMigrations", "PairTrialTest")
     if chosen.keys:
         tests = ("LongMigrations", "ConcurrentInsertsTest")
+    if chosen.cuts:
+        tests = ("ConstantWritesTest#everyCut*",) * 2
+        vars(chosen)["from"] = vars(chosen)["from"] or int(time.time())
+        chosen.minutes = chosen.minutes or (0 if chosen.seed or chosen.count else 10)
     if chosen.without and "LongSimulator" not in tests:
         made.error("cannot use --without in a narrower simulation: its own tests leave out its rules")
-    _run("simulate", "node/engine", tests, chosen)
+    _run("simulate", "node/directory" if chosen.cuts else "node/engine", tests, chosen)
 
 
 def properties():

@@ -17,6 +17,8 @@ SQLITE_HEADERS = Debian("libsqlite3-dev", "echo '#include <sqlite3.h>' | cc -E -
 TOOLCHAINS = [VENV, program("npm"), program("go", "golang-go"), program("make"), program("g++")]
 RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("ruby-sqlite3", "ruby -r sqlite3 -e ''")]
 MEDIAWIKI = [Debian("mediawiki", "test -d /usr/share/mediawiki"), Debian("php-sqlite3", "php -m | grep -q pdo_sqlite")]
+DOKUWIKI = [Debian("nginx", "test -x /usr/sbin/nginx"), Debian("php-fpm", "ls /usr/sbin/php-fpm*"),
+            Debian("dokuwiki", "test -d /usr/share/dokuwiki")]
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
@@ -55,7 +57,7 @@ CHECKS = (
           "python3 -B -m unittest discover --start-directory scripts", CLUSTER,
           [Run(CI, 20)]),
     Check("verify", "mvn -B verify: unit tests, simulations and a few real clusters",
-          "mvn -B verify", CLUSTER,
+          "mvn -B verify", [*CLUSTER, program("sqlcipher")],
           [Run(CI, 420)]),
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", CLUSTER,
@@ -89,14 +91,17 @@ CHECKS = (
           harness("failover.main"), [*CLUSTER, *TOOLCHAINS, IP],
           [Run(CI, 45, "--app huey --failovers 4"), Run(CAMPAIGNS, 3600, "--failovers 30")]),
     Check("directory-failover", "the same for applications whose whole directory replicates",
-          harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, IP, *MEDIAWIKI],
-          [Run(CAMPAIGNS, 2400, "--failovers 24")]),
+          harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, IP, *MEDIAWIKI, *DOKUWIKI],
+          [Run(CAMPAIGNS, 3000, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
           [Run(CI, 80, "membership restarts backups --seed 1"), Run(CAMPAIGNS, 900)]),
     Check("directory-rules", "the simulation of a directory fails without each of its rules",
           "mvn -B package -pl node/directory -am -Dtest=DirectorySimulationTest", BUILD,
           [Run(EXTENDED, 180)]),
+    Check("cuts", "each cut under constant writes is a state that a crash could leave",
+          "scripts/simulate --cuts", [*CLUSTER, program("sqlcipher")],
+          [Run(CAMPAIGNS, 1860, "--minutes 30")]),
     Check("outages", "service returns after cut links, hung disks, locked files and hung applications",
           harness("failover.outages"), [*CLUSTER, *TOOLCHAINS, IP, program("nft", "nftables")],
           [Run(EXTENDED, 120, "PS,SP disk lock"), Run(CAMPAIGNS, 1800), Run(CAMPAIGNS, 1800, "--witness"),

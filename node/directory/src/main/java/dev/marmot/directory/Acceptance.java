@@ -20,6 +20,10 @@ final class Acceptance {
       next.addRemoved(item.getEpoch().getOrigin());
     } else if (item.hasCut() && accepts(state, item.getCut(), leftOut)) {
       next.setCuts(state.getCuts() + 1).setWriter(item.getCut().getNode());
+      if (item.getCut().hasTop()) {
+        next.setTop(item.getCut().getTop());
+      }
+
       // The next cut begins after this one, so its pieces come later in each shard.
       for (PiecePlace piece : item.getCut().getPiecesList()) {
         next.putShardStarts(

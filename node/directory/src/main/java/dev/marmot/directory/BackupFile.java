@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.FileChange;
 import dev.marmot.proto.v1.FileEntry;
+import dev.marmot.proto.v1.FileOwner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -28,6 +29,9 @@ import org.sqlite.SQLiteConfig;
  */
 public final class BackupFile implements AutoCloseable {
   private static final int FORMAT = 1;
+
+  /** Its checksum covers the owners, which an older version would drop. */
+  private static final int WITH_OWNERS = 2;
 
   /** "MrmD", in SQLite's header. */
   private static final int APPLICATION_ID = 0x4d726d44;
@@ -50,6 +54,8 @@ public final class BackupFile implements AutoCloseable {
 
   /** Whether the cut whose pieces are being applied has an effect. */
   private boolean accepted;
+
+  private long format;
 
   /** What a backup holds. Immutable. */
   public record Contents(long position, Instant time, long files, long bytes) {}
@@ -118,7 +124,8 @@ public final class BackupFile implements AutoCloseable {
   public static BackupFile open(Path file, boolean writes) throws IOException {
     BackupFile backup = new BackupFile(file, writes);
     try {
-      if (backup.sql.number("PRAGMA user_version") != FORMAT) {
+      backup.format = backup.sql.number("PRAGMA user_version");
+      if (backup.format != FORMAT && backup.format != WITH_OWNERS) {
         throw new IOException(
             "cannot use the backup %s: a newer version has written it; use that version"
                 .formatted(file));
@@ -140,6 +147,10 @@ public final class BackupFile implements AutoCloseable {
   private IOException damaged(String what) {
     return new IOException(
         "cannot use the backup %s: %s is damaged; use another backup".formatted(file, what));
+  }
+
+  Optional<FileEntry> top() {
+    return Optional.of(state.getTop()).filter(top -> state.hasTop());
   }
 
   long position() {
@@ -254,6 +265,12 @@ public final class BackupFile implements AutoCloseable {
 
   /** Reads all of it, and records its position and checksum. */
   public Contents seal(Instant time) throws IOException {
+    format = state.hasTop() ? WITH_OWNERS : FORMAT;
+    visit(
+        items ->
+            format =
+                items.stream().anyMatch(item -> item.entry().hasOwner()) ? WITH_OWNERS : format);
+    sql.execute("PRAGMA user_version=" + format);
     HashStream64 digest = Hashing.xxh3_64().hashStream();
     Contents contents = readAll(time, digest);
     sql.update(
@@ -289,6 +306,7 @@ public final class BackupFile implements AutoCloseable {
                 .putInt(entry.getKindValue())
                 .putInt(entry.getMode())
                 .putLong(entry.getModifiedNanos());
+            putOwner(digest, entry);
             for (long number = 0; number < FileBlocks.count(entry); number++) {
               digest.putByteArray(block(item, number));
             }
@@ -297,7 +315,20 @@ public final class BackupFile implements AutoCloseable {
             }
           }
         });
+    putOwner(digest, state.getTop());
     return new Contents(position(), time, lengths.getCount(), lengths.getSum());
+  }
+
+  private void putOwner(HashStream64 digest, FileEntry entry) {
+    if (format == WITH_OWNERS) {
+      FileOwner owner = entry.getOwner();
+      digest
+          .putString(owner.getUser())
+          .putInt(owner.getUid())
+          .putString(owner.getGroup())
+          .putInt(owner.getGid())
+          .putInt(entry.getMode() | entry.getSpecialMode());
+    }
   }
 
   @Override

@@ -109,9 +109,13 @@ final class BlockFetcher {
       }
       try (FileContent content = open(tree, entry)) {
         for (FileBlock block : file.getBlocksList()) {
-          byte[] data = content.read(block.getNumber());
+          byte[] read = content.read(block.getNumber());
+          ByteString data =
+              block.getNumber() == 0 && entry.getKind() == FileEntry.Kind.DATABASE
+                  ? StandbyReaders.unmarked(read)
+                  : UnsafeByteOperations.unsafeWrap(read);
           if (FileBlocks.hash(data).equals(block.getHash())) {
-            reply.addBlocks(UnsafeByteOperations.unsafeWrap(data));
+            reply.addBlocks(data);
           }
         }
       } catch (BusyDatabaseException | NoSuchFileException e) {

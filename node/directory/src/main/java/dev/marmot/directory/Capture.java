@@ -14,61 +14,96 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Collects the primary's changes into cuts. It reads in rounds, databases first, until no path
- * changes meanwhile. The cut is then the directory at one moment. Under constant writes it ends
- * with a round that only adds files, so that no row arrives without the file that preceded it.
+ * Collects the primary's changes into cuts. It reads in rounds until nothing changes during one.
+ * The cut has then settled: it is the directory at one moment. Under constant writes it pauses the
+ * application for that round. Only a writer that it cannot pause makes it send an unsettled cut.
  */
 final class Capture {
-  private static final int FULL_ROUNDS = 3;
+  private static final int ROUNDS_BEFORE_PAUSE = 3;
 
-  /** For so long it goes on while paths are renamed, so as not to miss a file under both names. */
-  private static final long RENAMES_MILLIS = 100;
+  /** Rounds that outlast a slice get so many chances to become shorter before a pause. */
+  private static final int LONG_ROUNDS_BEFORE_PAUSE = 8;
 
   private static final long SLICE_MILLIS = 1_000;
-  private static final long RECOVERY_MILLIS = 1_000;
 
-  private static final long LARGE_FILE_BYTES = 8 << 20;
+  // A pause has failed if paths go on changing for so many rounds and so long.
+  private static final int PAUSED_ROUNDS = 4;
+  private static final long PAUSED_MILLIS = 20;
+
+  /**
+   * While no response waits, the application runs for so many times the length of its last pause.
+   */
+  private static final int IDLE_SPACING = 9;
+
+  /** While no response waits, a cut has this long to settle despite another writer. */
+  private static final long IDLE_PATIENCE_MILLIS = 5_000;
+
+  /**
+   * A response waits this long for a gap in another writer's commits before its database is locked.
+   */
+  private static final long LOCK_AFTER_MILLIS = 2_000;
+
   private static final long LOCK_WARNING_MILLIS = 5_000;
+  private static final long UNSETTLED_WARNING_MILLIS = 60_000;
 
   private final ReplicaParts parts;
   private final FileTree tree;
   private final Manifest manifest;
   private final PathReader reader;
 
-  /** To be read before this cut is complete. */
+  /** All paths in which the manifest may differ from the directory, as of the last events. */
   private final NavigableSet<String> due = new TreeSet<>();
 
-  /** For the next cut. */
-  private final Set<String> later = new HashSet<>();
+  /** Those of them whose last read has failed. No cut is sent with any. */
+  private final Set<String> invalid = new HashSet<>();
 
   private final Map<String, Verification> rereads = new HashMap<>();
-  private final Set<String> touched = new HashSet<>();
-  private final Set<String> busy = new TreeSet<>();
-  private int rounds;
-  private long began;
-  private boolean closing;
-  private boolean databaseRead;
+  private Attempt attempt = new Attempt(0);
+  private long resumedAt;
+  private long pausedFor;
+  private String unsettledPath = "";
+  private long unsettledUntil;
 
-  Capture(ReplicaParts parts) {
+  /** How the open cut has gone so far. */
+  private static final class Attempt {
+    final long began;
+
+    /** The paths that changed although the application was paused. */
+    final Set<String> unpaused = new HashSet<>();
+
+    Optional<String> busy = Optional.empty();
+    boolean awaited;
+    boolean needsPause;
+    int rounds;
+
+    Attempt(long began) {
+      this.began = began;
+    }
+  }
+
+  Capture(ReplicaParts parts) throws IOException {
     this.parts = parts;
     this.tree = parts.tree();
     this.manifest = parts.manifest();
-    this.reader = new PathReader(tree, manifest);
+    this.reader = new PathReader(parts);
   }
 
   /** Whether a cut might have something. */
-  boolean hasWork() {
-    return parts.watcher().hasEvents() || !later.isEmpty() || !reader.commitsPending().isEmpty();
+  boolean hasWork() throws IOException {
+    return parts.watcher().hasEvents()
+        || !due.isEmpty()
+        || !reader.commitsPending().isEmpty()
+        || !reader.mapped().isEmpty();
   }
 
   /** Has the next cut look at a path. */
   void suspect(String path) {
-    later.add(path);
+    due.add(path);
   }
 
   /** Has the next cut read all of a path. */
   void verify(String path, Verification run) {
-    later.add(path);
+    due.add(path);
     rereads.put(path, run);
   }
 
@@ -76,139 +111,186 @@ final class Capture {
     return !rereads.isEmpty();
   }
 
-  /** The cut covers everything that was written before this call. */
-  void begin() throws IOException {
-    later.addAll(changes(parts.watcher().drain()));
-    due.addAll(later);
-    due.addAll(reader.commitsPending());
-    later.clear();
-    touched.clear();
-    rounds = 0;
-    began = parts.now();
-    closing = false;
-    databaseRead = false;
+  void begin() {
+    attempt = new Attempt(parts.now());
   }
 
-  /** Returns false if a database is locked or keeps changing; call again then. */
-  boolean collect(CutWriter cut) throws IOException {
+  /**
+   * Returns whether the cut is complete; otherwise call again. It then covers everything that was
+   * written before this call.
+   *
+   * @param awaited whether a response waits for it
+   */
+  boolean collect(CutWriter cut, boolean awaited) throws IOException {
+    attempt.awaited = awaited;
+    reader.mapped(parts.host().mappedPaths());
+    if (!settle(cut)) {
+      return false;
+    }
+    Set<String> rewritten = reader.compareSkipped();
+    due.addAll(rewritten);
+    return rewritten.isEmpty();
+  }
+
+  private boolean settle(CutWriter cut) throws IOException {
+    Set<String> changed = takeChanges();
+    // A pause cannot end a long transaction, but it can fall between two short ones.
+    attempt.busy.ifPresent(
+        path ->
+            attempt.needsPause = changed.contains(path) && attempt.rounds >= ROUNDS_BEFORE_PAUSE);
     long end = parts.now() + SLICE_MILLIS;
-    while (!due.isEmpty()) {
-      if (parts.now() > end || !readDue(cut)) {
+    while (!attempt.needsPause) {
+      if (round(cut)) {
+        return true;
+      }
+      boolean late = parts.now() > end;
+      attempt.needsPause =
+          attempt.rounds >= (late ? LONG_ROUNDS_BEFORE_PAUSE : ROUNDS_BEFORE_PAUSE);
+      if (late || attempt.busy.isPresent()) {
         return false;
       }
-      planNextRound(parts.watcher().drain());
+    }
+    if (!parts.options().follows(DirectoryRule.PAUSE_TO_SETTLE)) {
+      return round(cut) || endUnsettled(cut);
+    }
+    long start = parts.now();
+    if (start < resumedAt + pausedFor * (attempt.awaited ? 1 : IDLE_SPACING)) {
+      return false;
+    }
+    Runnable resume = parts.host().pauseApplication();
+    try {
+      return settlePaused(cut);
+    } finally {
+      resume.run();
+      resumedAt = parts.now();
+      pausedFor = resumedAt - start;
+    }
+  }
+
+  private boolean settlePaused(CutWriter cut) throws IOException {
+    long start = parts.now();
+    var unused = takeChanges();
+    for (int rounds = 1; !round(cut); rounds++) {
+      long paused = parts.now() - start;
+      if (attempt.busy.isPresent()) {
+        takeChanges().stream().filter(attempt.busy.get()::equals).forEach(attempt.unpaused::add);
+        return false;
+      } else if (rounds > 1 && paused > (rounds < PAUSED_ROUNDS ? SLICE_MILLIS : PAUSED_MILLIS)) {
+        boolean again = !attempt.unpaused.isEmpty();
+        attempt.unpaused.addAll(due);
+        if (again) {
+          unsettledPath = due.first();
+          unsettledUntil = parts.now() + UNSETTLED_WARNING_MILLIS;
+        }
+        return again && (attempt.awaited || age() > IDLE_PATIENCE_MILLIS) && endUnsettled(cut);
+      }
     }
     return true;
   }
 
-  /** Leaves in the set what has to be read again. */
-  private boolean readDue(CutWriter cut) throws IOException {
-    List<String> databases = new ArrayList<>();
+  /** Reads what is due, databases first. Returns whether the cut has settled. */
+  private boolean round(CutWriter cut) throws IOException {
+    if (attempt.rounds++ == 0 || parts.options().follows(DirectoryRule.REREAD_PENDING_COMMITS)) {
+      due.addAll(reader.commitsPending());
+    }
+    due.addAll(reader.mapped());
+    List<String> paths = new ArrayList<>();
     List<String> others = new ArrayList<>();
     for (String path : due) {
-      (DatabaseFiles.isDatabase(tree, path) ? databases : others).add(path);
+      (DatabaseFiles.isDatabase(tree, path) ? paths : others).add(path);
     }
-    busy.clear();
-    for (String path : databases) {
-      databaseRead = true;
+    paths.addAll(others);
+    attempt.busy = Optional.empty();
+    for (String path : paths) {
       read(path, cut);
+      if (attempt.busy.isPresent()) {
+        return false;
+      }
     }
-    for (int i = 0; i < others.size() && busy.isEmpty(); i++) {
-      read(others.get(i), cut);
+    if (!paths.isEmpty()) {
+      var unused = takeChanges();
     }
-    return busy.isEmpty();
+    // If nothing else changes, one commit of a database is a moment of the whole directory.
+    boolean oneDatabase =
+        paths.size() == 1
+            && paths.containsAll(due)
+            && manifest.is(paths.get(0), FileEntry.Kind.DATABASE);
+    return due.isEmpty() || (oneDatabase && invalid.isEmpty());
   }
 
   private void read(String path, CutWriter cut) throws IOException {
-    due.remove(path);
-    touched.add(path);
-    if (closing && tree.stat(path).isEmpty() && !DatabaseFiles.isSidecar(tree, path)) {
-      later.add(path);
-      return;
-    }
     boolean wasDatabase = manifest.is(path, FileEntry.Kind.DATABASE);
+    boolean lock = attempt.awaited && attempt.unpaused.contains(path) && age() > LOCK_AFTER_MILLIS;
+    long before = cut.pieces().bytes();
+    invalid.add(path);
     try {
-      if (reader.read(path, cut, Optional.ofNullable(rereads.get(path)))) {
+      if (reader.read(path, cut, Optional.ofNullable(rereads.get(path)), lock)) {
         rereads.remove(path);
-      } else {
-        due.add(path);
-      }
-    } catch (BusyDatabaseException e) {
-      due.add(path);
-      busy.add(path);
-      if (age() > RECOVERY_MILLIS && DatabaseFiles.isJournalValid(tree, path)) {
-        DatabaseFiles.recover(tree, path); // its writer may have crashed
-      }
-    }
-    if (wasDatabase != manifest.is(path, FileEntry.Kind.DATABASE)) {
-      // Whether these are files of their own has changed.
-      DatabaseFiles.SUFFIXES.forEach(suffix -> due.add(path + suffix));
-    }
-  }
-
-  private void planNextRound(TreeWatcher.Events events) throws IOException {
-    Set<String> changed = changes(events);
-    later.addAll(changed);
-    rounds++;
-    boolean renames = events.named().stream().anyMatch(changed::contains);
-    boolean oneDatabase = databaseRead && touched.size() == 1 && touched.containsAll(changed);
-    boolean full = !closing && (rounds < FULL_ROUNDS || (renames && age() < RENAMES_MILLIS));
-    if (!oneDatabase && (full || !closing || databaseRead)) {
-      closing = !full;
-      for (String path : List.copyOf(later)) {
-        if ((full || !DatabaseFiles.isDatabase(tree, path)) && !isGrowing(path, events)) {
-          later.remove(path);
-          due.add(path);
+        invalid.remove(path);
+        // For a mapped file, a difference stands for the event.
+        if (!reader.mapped().contains(path) || cut.pieces().bytes() == before) {
+          due.remove(path);
         }
       }
+    } catch (BusyDatabaseException e) {
+      attempt.busy = Optional.of(path);
     }
-    databaseRead = false;
-  }
-
-  /** Reading an upload again and again would only delay the responses. */
-  private boolean isGrowing(String path, TreeWatcher.Events events) {
-    return touched.contains(path)
-        && !events.named().contains(path)
-        && manifest
-            .find(path)
-            .filter(item -> item.kind() == FileEntry.Kind.FILE)
-            .filter(item -> item.entry().getLength() > LARGE_FILE_BYTES)
-            .isPresent();
-  }
-
-  /** The paths that events concern: a write-ahead log stands for its database. */
-  private Set<String> changes(TreeWatcher.Events events) {
-    due.addAll(reader.check(events.paths()));
-    Set<String> changed = new HashSet<>();
-    for (String path : events.paths()) {
-      Optional<String> database =
-          DatabaseFiles.owner(path).filter(owner -> manifest.is(owner, FileEntry.Kind.DATABASE));
-      if (database.isEmpty()) {
-        changed.add(path);
-      } else if (!path.endsWith(DatabaseFiles.JOURNAL)) { // a commit writes the database too
-        changed.add(database.get());
+    Optional<FileEntry.Kind> kind = manifest.find(path).map(Manifest.Item::kind);
+    boolean switched = wasDatabase != kind.equals(Optional.of(FileEntry.Kind.DATABASE));
+    for (String suffix : DatabaseFiles.SUFFIXES) {
+      // Whether these replicate as files of their own depends on this path.
+      if (switched || (kind.isEmpty() && manifest.find(path + suffix).isPresent())) {
+        due.add(path + suffix);
       }
     }
+  }
+
+  /** Returns the paths that have changed since the last call; they are due. */
+  private Set<String> takeChanges() throws IOException {
+    TreeWatcher.Events events = parts.watcher().drain();
+    Set<String> changed = ChangedPaths.of(events, tree, manifest);
+    invalid.addAll(reader.check(events));
+    due.addAll(invalid);
+    due.addAll(changed);
     return changed;
+  }
+
+  /**
+   * Makes the best of a cut that does not settle, if each database is at a commit. It adds the
+   * files that have appeared, so that no row arrives without the file that preceded it.
+   */
+  private boolean endUnsettled(CutWriter cut) throws IOException {
+    for (String path : invalid.isEmpty() ? List.copyOf(due) : List.<String>of()) {
+      if (tree.stat(path).isPresent() && !DatabaseFiles.isDatabase(tree, path)) {
+        read(path, cut);
+      }
+    }
+    return invalid.isEmpty();
   }
 
   /** For how many milliseconds the open cut has been collected. */
   long age() {
-    return parts.now() - began;
+    return parts.now() - attempt.began;
   }
 
   /** Why cuts do not complete. */
   Optional<String> problem() {
-    return busy.stream()
-        .findFirst()
+    return attempt
+        .busy
         .filter(path -> age() > LOCK_WARNING_MILLIS)
         .map(
             path ->
-                "responses wait for %s, which the application has locked for %d s; if it never unlocks it, turn off locking_mode=EXCLUSIVE or add the file to --exclude"
+                "responses wait for %s, which the application has locked for %d s without a journal; if it never unlocks it, use another journal_mode than MEMORY or OFF, or add the file to --exclude"
                     .formatted(path, age() / 1000));
   }
 
   Stream<String> warnings() {
-    return reader.warnings();
+    Stream<String> unsettled =
+        parts.now() >= unsettledUntil
+            ? Stream.empty()
+            : Stream.of(
+                "cuts do not settle, so a failover can combine files of different moments: %s keeps changing while the application is paused; start its writer from --exec, or add the path to --exclude"
+                    .formatted(unsettledPath));
+    return Stream.concat(unsettled, reader.warnings());
   }
 }

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import dev.marmot.proto.v1.Cut;
 import dev.marmot.proto.v1.DirectoryState;
+import dev.marmot.proto.v1.FileEntry;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.Failures;
@@ -13,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +41,8 @@ final class CutSender {
 
   private record Proposal(int shard, CompletableFuture<LogPosition> result) {}
 
-  CutSender(ReplicaParts parts, PieceWriter written, long id) throws IOException {
+  CutSender(ReplicaParts parts, PieceWriter written, Optional<FileEntry> top, long id)
+      throws IOException {
     DirectoryState state = parts.manifest().state();
     this.parts = parts;
     this.cut =
@@ -49,6 +52,7 @@ final class CutSender {
             .setNode(parts.options().self())
             .setMillis(System.currentTimeMillis())
             .setId(id);
+    top.ifPresent(cut::setTop);
     this.turn = Math.floorMod(state.getCuts(), Short.MAX_VALUE);
     if (written.isOnePiece()) {
       this.pieces = null;

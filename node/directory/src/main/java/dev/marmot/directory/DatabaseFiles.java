@@ -1,9 +1,9 @@
 package dev.marmot.directory;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -13,7 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
@@ -30,12 +30,9 @@ final class DatabaseFiles {
   static final List<String> SUFFIXES = List.of(WAL, INDEX, JOURNAL);
 
   private static final Logger log = LoggerFactory.getLogger(DatabaseFiles.class);
-  private static final byte[] MAGIC = "SQLite format 3\0".getBytes(StandardCharsets.US_ASCII);
-  private static final long JOURNAL_MAGIC = 0xd9d505f920a163d7L;
-  private static final Pattern NAMED_AS_DATABASE =
-      Pattern.compile("(?is).*\\.(db|sqlite3?|mdb|bolt|duckdb)");
+  static final ByteString MAGIC = ByteString.copyFromUtf8("SQLite format 3\0");
+
   private static final int HEADER_BYTES = 20;
-  private static final int LONGEST_PATH = 4096;
 
   private DatabaseFiles() {}
 
@@ -45,7 +42,7 @@ final class DatabaseFiles {
       ByteBuffer bytes = FileBlocks.read(file, 0, HEADER_BYTES);
       int stored = Short.toUnsignedInt(bytes.getShort(16));
       int size = stored == 1 ? 1 << 16 : stored;
-      return bytes.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))
+      return bytes.slice(0, MAGIC.size()).equals(MAGIC.asReadOnlyByteBuffer())
               && size >= 512
               && Integer.bitCount(size) == 1
           ? Optional.of(new Header(size, bytes.get(19) == 2))
@@ -54,26 +51,13 @@ final class DatabaseFiles {
   }
 
   static boolean isDatabase(FileTree tree, String path) throws IOException {
-    if (!tree.is(path, FileStat.Type.FILE)) {
-      return false;
-    }
-    try (FileChannel file = FileChannel.open(tree.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
-      return Header.read(file).isPresent();
+    try (FileChannel file =
+        tree.is(path, FileStat.Type.FILE)
+            ? FileChannel.open(tree.resolve(path), LinkOption.NOFOLLOW_LINKS)
+            : null) {
+      return file != null && Header.read(file).isPresent();
     } catch (NoSuchFileException | AccessDeniedException e) {
       return false; // reading it as any other file reports that
-    }
-  }
-
-  /** Notes a file that has the name of a database, but no commits that Marmot could see. */
-  static void checkEngine(FileTree tree, String path) throws IOException {
-    if (NAMED_AS_DATABASE.matcher(path).matches()
-        && hasBytes(tree, path)
-        && !isDatabase(tree, path)) {
-      tree.uncopied(
-          path,
-          "it is encrypted or no SQLite database, so a copy made during a write may be inconsistent; add it to --exclude if the application can rebuild it");
-    } else {
-      tree.copied(path);
     }
   }
 
@@ -88,7 +72,10 @@ final class DatabaseFiles {
 
   static boolean isSidecar(FileTree tree, String path) throws IOException {
     Optional<String> owner = owner(path);
-    return owner.isPresent() && isDatabase(tree, owner.get());
+    return owner.isPresent()
+        && isDatabase(tree, owner.get())
+        && !tree.isDirectory(path)
+        && !tree.is(path, FileStat.Type.LINK);
   }
 
   static boolean hasBytes(FileTree tree, String path) throws IOException {
@@ -99,38 +86,23 @@ final class DatabaseFiles {
 
   /** Whether a path is a database of which a sidecar may hold pages. */
   static boolean hasSidecarPages(FileTree tree, String path) throws IOException {
-    return (hasBytes(tree, path + WAL) || isJournalValid(tree, path)) && isDatabase(tree, path);
+    return (hasBytes(tree, path + WAL) || hasJournal(tree, path, name -> true))
+        && isDatabase(tree, path);
   }
 
-  /**
-   * Whether SQLite would roll the journal back if no writer owned it. One that names a
-   * super-journal outside the directory does not count, since SQLite would delete that file.
-   */
-  static boolean isJournalValid(FileTree tree, String path) throws IOException {
+  /** Whether it has an active journal whose super-journal, if it names one, passes a test. */
+  private static boolean hasJournal(FileTree tree, String path, Predicate<String> test)
+      throws IOException {
     if (!hasBytes(tree, path + JOURNAL)) {
       return false;
     }
     try (FileChannel journal =
         FileChannel.open(tree.resolve(path + JOURNAL), LinkOption.NOFOLLOW_LINKS)) {
-      return FileBlocks.read(journal, 0, Long.BYTES).getLong(0) == JOURNAL_MAGIC
-          && superJournal(journal).map(name -> isInside(tree, name)).orElse(true);
+      return RollbackJournal.isActive(journal)
+          && RollbackJournal.superJournal(journal).map(test::test).orElse(true);
     } catch (NoSuchFileException e) {
       return false;
     }
-  }
-
-  /** The journal then ends with the name, its length, a checksum and the magic number. */
-  private static Optional<String> superJournal(FileChannel journal) throws IOException {
-    long trailer = Math.max(0, journal.size() - 16);
-    ByteBuffer end = FileBlocks.read(journal, trailer, 16);
-    int length = end.getInt(0);
-    return end.getLong(8) == JOURNAL_MAGIC
-            && length > 0
-            && length <= Math.min(trailer, LONGEST_PATH)
-        ? Optional.of(
-            new String(
-                FileBlocks.read(journal, trailer - length, length).array(), StandardCharsets.UTF_8))
-        : Optional.empty();
   }
 
   private static boolean isInside(FileTree tree, String name) {
@@ -142,15 +114,16 @@ final class DatabaseFiles {
 
   /**
    * Has SQLite roll back an interrupted transaction and empty the write-ahead log, so that the file
-   * alone holds the last commit.
+   * alone holds the last commit. Only for a standby, where no application runs.
    *
    * @return whether it does now
    */
   static boolean recover(FileTree tree, String path) throws IOException {
     if (!hasSidecarPages(tree, path)) {
       return true;
-    } else if (hasBytes(tree, path + JOURNAL) && !isJournalValid(tree, path)) {
-      return false;
+    } else if (hasBytes(tree, path + JOURNAL)
+        && !hasJournal(tree, path, name -> isInside(tree, name))) {
+      return false; // SQLite would delete a super-journal outside the directory
     }
     SQLiteConfig config = new SQLiteConfig();
     config.resetOpenMode(SQLiteOpenMode.CREATE);

@@ -1,17 +1,18 @@
 package dev.marmot.directory;
 
+import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.LinkOption;
-import java.nio.file.OpenOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,25 +20,24 @@ import org.jspecify.annotations.Nullable;
  * connection would keep the application from removing its write-ahead log, and so from renaming or
  * replacing the file.
  *
- * <p>Unless it {@link #isLocked}, the pages are valid only if nothing wrote the database file while
- * they were read. Closing any descriptor of these files drops the locks, so the process must not
- * open them elsewhere meanwhile.
+ * <p>It takes no lock unless asked to, because a lock can fail the application's statements. The
+ * pages are then valid only if nothing wrote the database file while they were read.
  */
 final class DatabaseImage implements FileContent {
-  private static final long PENDING_BYTE = 0x40000000;
-  private static final long RESERVED_BYTE = PENDING_BYTE + 1;
-  private static final long SHARED_FIRST = PENDING_BYTE + 2;
-  private static final int SHARED_BYTES = 510;
+  private static final long LOCK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final FileTree tree;
   private final String path;
-  private final List<FileChannel> open = new ArrayList<>();
+  private final List<Closeable> open = new ArrayList<>();
   private final FileChannel file;
   private final long stamp;
 
   private int pageSize;
   private long length;
   private boolean shared;
+  private @Nullable FileLocks locks;
+  private @Nullable RollbackJournal journal;
+  private @Nullable FileChannel indexFile;
   private @Nullable WalFile wal;
   private long salts;
   private @Nullable WalIndex index;
@@ -55,13 +55,14 @@ final class DatabaseImage implements FileContent {
     this.tree = tree;
     this.path = path;
     this.stamp = FileStat.of(tree.resolve(path)).stamp();
-    this.file = open(path, Set.of(LinkOption.NOFOLLOW_LINKS));
+    this.file = open(path);
   }
 
   /**
    * @param since the index of an earlier image, if the {@code -shm} file is still the same
-   * @param lock whether to hold a reader's lock on the database, which can delay the application
-   * @throws BusyDatabaseException if a commit or a checkpoint is under way
+   * @param lock whether to hold a reader's lock on the database, which can fail a writer that does
+   *     not wait
+   * @throws BusyDatabaseException if its files do not tell what the last commit is
    */
   static DatabaseImage open(FileTree tree, String path, Optional<WalIndex> since, boolean lock)
       throws IOException {
@@ -75,10 +76,13 @@ final class DatabaseImage implements FileContent {
     }
   }
 
-  private FileChannel open(String name, Set<OpenOption> options) throws IOException {
-    FileChannel channel = FileChannel.open(tree.resolve(name), options);
-    open.add(channel);
-    return channel;
+  private FileChannel open(String name) throws IOException {
+    return opened(FileChannel.open(tree.resolve(name), LinkOption.NOFOLLOW_LINKS));
+  }
+
+  private <T extends Closeable> T opened(T one) {
+    open.add(one);
+    return one;
   }
 
   private DatabaseFiles.Header header() throws IOException {
@@ -86,16 +90,14 @@ final class DatabaseImage implements FileContent {
   }
 
   private void fix(Optional<WalIndex> since, boolean lock) throws IOException {
-    FileLock reader = lock ? lockShared() : null;
-    shared = reader != null;
-    boolean hasWal = DatabaseFiles.hasBytes(tree, path + DatabaseFiles.WAL);
-    if (!hasWal && !header().usesWal()) {
-      checkNoCommitUnderWay();
-    }
-    pageSize = header().pageSize();
-    if (tree.is(path + DatabaseFiles.WAL, FileStat.Type.FILE)) {
-      WalFile log =
-          new WalFile(open(path + DatabaseFiles.WAL, Set.of(LinkOption.NOFOLLOW_LINKS)), pageSize);
+    FileLocks database = opened(new FileLocks(tree.resolve(path), false));
+    shared = lock && awaitShared(database, FileLocks.Range.SHARED);
+    boolean hasJournal = tree.is(path + DatabaseFiles.JOURNAL, FileStat.Type.FILE);
+    journal = hasJournal ? readJournal(database).orElse(null) : null;
+    pageSize = journal == null ? header().pageSize() : journal.pageSize();
+    length = journal == null ? file.size() : journal.pages() * pageSize;
+    if (journal == null && tree.is(path + DatabaseFiles.WAL, FileStat.Type.FILE)) {
+      WalFile log = new WalFile(open(path + DatabaseFiles.WAL), pageSize);
       wal = log;
       WalIndex live = liveIndex();
       if (live == null) {
@@ -103,50 +105,60 @@ final class DatabaseImage implements FileContent {
       } else {
         readIndexed(log, live, since);
       }
-    } else {
-      length = file.size();
+    } else if (!hasJournal && !header().usesWal()) {
+      locks = database;
+      checkNoCommitUnderWay();
     }
   }
 
-  /** Takes the lock as SQLite does, so that a waiting writer comes first. Null if it is refused. */
-  private @Nullable FileLock lockShared() throws IOException {
-    try (FileLock pending = file.tryLock(PENDING_BYTE, 1, true)) {
-      return pending == null ? null : file.tryLock(SHARED_FIRST, SHARED_BYTES, true);
-    }
-  }
-
-  /** For a database with a rollback journal. */
-  private void checkNoCommitUnderWay() throws IOException {
-    try (FileLock briefly = shared ? null : lockShared()) {
-      if ((!shared && briefly == null) || isJournalHot()) {
-        throw new BusyDatabaseException(path);
+  /** Tries without a break, since a busy writer leaves only microseconds between its commits. */
+  private static boolean awaitShared(FileLocks locks, FileLocks.Range range) throws IOException {
+    long start = System.nanoTime();
+    while (!locks.tryShared(range)) {
+      if (System.nanoTime() - start > LOCK_NANOS) {
+        return false;
       }
     }
+    return true;
   }
 
-  private boolean isJournalHot() throws IOException {
-    if (!DatabaseFiles.isJournalValid(tree, path)) {
-      return false;
+  /** With journal_mode=MEMORY or OFF, only the writer's lock shows a commit that is half done. */
+  private void checkNoCommitUnderWay() throws IOException {
+    if (locks != null && locks.isExclusive(FileLocks.Range.SHARED)) {
+      throw new BusyDatabaseException(path);
     }
-    try (FileLock unowned = file.tryLock(RESERVED_BYTE, 1, true)) {
-      return unowned != null;
+  }
+
+  private Optional<RollbackJournal> readJournal(FileLocks database) throws IOException {
+    FileChannel channel = open(path + DatabaseFiles.JOURNAL);
+    Optional<String> superJournal = RollbackJournal.superJournal(channel);
+    if (superJournal.isPresent() && RollbackJournal.isActive(channel)) {
+      // An application in a container knows the directory by another path.
+      String name = superJournal.get();
+      String sibling =
+          FileTree.child(FileTree.parent(path), name.substring(name.lastIndexOf('/') + 1));
+      commitPending = true;
+      if (!new File(name).exists() && tree.stat(sibling).isEmpty()) {
+        if (database.isExclusive(FileLocks.Range.SHARED)) {
+          throw new BusyDatabaseException(path); // its writer is about to settle it
+        }
+        return Optional.empty();
+      }
     }
+    return RollbackJournal.read(channel);
   }
 
   private @Nullable WalIndex liveIndex() throws IOException {
     if (!tree.is(path + DatabaseFiles.INDEX, FileStat.Type.FILE)) {
       return null;
     }
-    FileChannel memory =
-        open(
-            path + DatabaseFiles.INDEX,
-            Set.of(LinkOption.NOFOLLOW_LINKS, StandardOpenOption.READ, StandardOpenOption.WRITE));
-    if (!WalIndex.isInUse(memory)) {
+    indexFile = open(path + DatabaseFiles.INDEX);
+    FileLocks memory = opened(new FileLocks(tree.resolve(path + DatabaseFiles.INDEX), false));
+    if (!memory.isShared(FileLocks.Range.CONNECTED)) {
       return null;
-    } else if (!WalIndex.blockCheckpoints(memory)) {
-      throw new BusyDatabaseException(path);
     }
-    return WalIndex.read(memory).orElse(null);
+    shared = shared && awaitShared(memory, FileLocks.Range.CHECKPOINT);
+    return WalIndex.read(indexFile).orElse(null);
   }
 
   /** The application has crashed, or keeps the index in its own memory. */
@@ -157,10 +169,7 @@ final class DatabaseImage implements FileContent {
     length = committed.commits > 0 ? (long) committed.pages * pageSize : file.size();
   }
 
-  /**
-   * Without checkpoints the log can restart only if all its frames are in the database file. They
-   * are then read from there.
-   */
+  /** Frames that a checkpoint has copied are read from the database file. */
   private void readIndexed(WalFile log, WalIndex live, Optional<WalIndex> since)
       throws IOException {
     index = live;
@@ -211,11 +220,19 @@ final class DatabaseImage implements FileContent {
   }
 
   @Override
-  public byte[] read(long number) throws IOException {
-    int frame = frameOf((int) number + 1);
-    return wal != null && frame > (index == null ? 0 : index.checkpointed())
-        ? wal.page(frame)
-        : FileBlocks.read(file, number * pageSize, lengthOf(number)).array();
+  public void read(long first, ByteBuffer into) throws IOException {
+    FileBlocks.fill(file, first * pageSize, into);
+    int page = (int) first + 1;
+    for (int at = 0; at + pageSize <= into.limit(); at += pageSize, page++) {
+      if (journal != null && journal.offsets().containsKey(page)) {
+        FileBlocks.fill(
+            journal.file(),
+            Objects.requireNonNull(journal.offsets().get(page)),
+            into.slice(at, pageSize));
+      } else if (wal != null && frameOf(page) > (index == null ? 0 : index.checkpointed())) {
+        wal.readPage(frameOf(page), into.slice(at, pageSize));
+      }
+    }
   }
 
   private int frameOf(int page) throws IOException {
@@ -253,15 +270,31 @@ final class DatabaseImage implements FileContent {
 
   /** False if the pages are known to be invalid. Ask after the last read. */
   boolean isUndisturbed() throws IOException {
-    boolean restarted = wal != null && index == null && wal.salts() != salts;
-    return !restarted
-        && (isLocked() || tree.stat(path).filter(now -> now.stamp() == stamp).isPresent());
+    checkNoCommitUnderWay();
+    if (journal != null && !journal.isUnchanged()) {
+      return false;
+    }
+    return isLocked()
+        || (isLogUndisturbed() && tree.stat(path).filter(now -> now.stamp() == stamp).isPresent());
+  }
+
+  /**
+   * The index announces a checkpoint or a restart before its first write, and so before its event.
+   */
+  private boolean isLogUndisturbed() throws IOException {
+    WalIndex before = index;
+    if (before == null) {
+      return wal == null || wal.salts() == salts;
+    }
+    return WalIndex.read(Objects.requireNonNull(indexFile))
+        .filter(now -> now.salts() == before.salts() && now.attempted() == before.attempted())
+        .isPresent();
   }
 
   @Override
   public void close() throws IOException {
-    for (FileChannel channel : open) {
-      channel.close();
+    for (Closeable one : open) {
+      one.close();
     }
   }
 }

@@ -1,13 +1,17 @@
 package dev.marmot.directory;
 
+import dev.marmot.proto.v1.FileOwner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 
@@ -36,13 +40,16 @@ public record DirectoryDoctor(
 
   private static final class Walk {
     final FileTree tree;
+    final Owners owners;
+    final Set<FileOwner> met = new HashSet<>();
     final List<String> slow = new ArrayList<>();
     long paths;
     long files;
     long databases;
     long bytes;
 
-    Walk(FileTree tree) {
+    Walk(FileTree tree) throws IOException {
+      this.owners = new Owners(Path.of(System.getProperty("java.io.tmpdir")));
       this.tree = tree;
     }
 
@@ -58,8 +65,16 @@ public record DirectoryDoctor(
           }
           case LINK -> tree.checkLink(path);
           case FILE -> visitFile(path, stat.orElseThrow().length());
-          case OTHER -> {}
+          case OTHER -> {
+            return;
+          }
         }
+        FileOwner owner = owners.of(tree.resolve(path), stat.orElseThrow());
+        if (!path.equals(FileTree.TOP) && met.add(owner)) {
+          owners.problem(owner).ifPresent(why -> tree.uncopied(path, why));
+        }
+      } catch (NoSuchFileException e) {
+        tree.copied(path); // the running application has removed it
       } catch (AccessDeniedException e) {
         tree.unreadable(path);
       }
@@ -71,7 +86,7 @@ public record DirectoryDoctor(
       }
       files++;
       bytes += length;
-      DatabaseFiles.checkEngine(tree, path);
+
       if (length > CutWriter.MOST_BYTES) {
         tree.uncopied(path, CutWriter.tooLarge("it"));
       }

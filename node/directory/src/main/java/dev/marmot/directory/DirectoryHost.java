@@ -3,6 +3,7 @@ package dev.marmot.directory;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.PeerMethod;
 import java.util.List;
+import java.util.Set;
 
 /** The node in which a {@link DirectoryReplica} runs. Thread-safe. */
 public interface DirectoryHost {
@@ -15,4 +16,19 @@ public interface DirectoryHost {
 
   /** While it does, no file is repaired. */
   boolean applicationRuns();
+
+  /**
+   * Stops the application's processes as far as it can, and returns what resumes them. Cuts do not
+   * rely on its success.
+   */
+  Runnable pauseApplication();
+
+  /** The paths that the application has mapped for writing, which raises no event. */
+  Set<String> mappedPaths();
+
+  /** Whether all members know owners. */
+  boolean replicatesOwners();
+
+  /** Whether its options and its vote let this node be the primary. */
+  boolean isEligible();
 }

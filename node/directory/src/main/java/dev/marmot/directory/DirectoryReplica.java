@@ -50,6 +50,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private final Manifest manifest;
   private final TreeWatcher watcher;
   private final UnseenFiles aside;
+  private final Owners owners;
+  private final FormerExclusions formerlyExcluded;
   private final LogRetention retention = new LogRetention();
   private final Queue<Runnable> requests = new ConcurrentLinkedQueue<>();
   private final Queue<Awaited> awaited = new ConcurrentLinkedQueue<>();
@@ -84,7 +86,9 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     this.wake = wake;
     this.tree = new FileTree(options.root(), options.excluded());
     this.manifest = new Manifest(Files.createDirectories(options.home()).resolve(MANIFEST));
-    this.watcher = new TreeWatcher(tree, manifest, options.home().resolve("marker"));
+    this.watcher = new TreeWatcher(tree, manifest);
+    this.owners = new Owners(options.home());
+    this.formerlyExcluded = new FormerExclusions(tree, options);
     this.aside = new UnseenFiles(tree, options.home());
     Optional<String> starting = Optional.of("it is checking its files");
     this.view =
@@ -94,6 +98,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
             false,
             false,
             starting,
+            Optional.empty(),
             Optional.empty(),
             starting,
             List.of(),
@@ -178,7 +183,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
       return Long.MAX_VALUE;
     }
     if (roles == null) {
-      ReplicaParts parts = new ReplicaParts(options, node, tree, manifest, watcher, wake);
+      ReplicaParts parts =
+          new ReplicaParts(options, node, tree, manifest, watcher, owners, formerlyExcluded, wake);
       roles = new Roles(parts, aside, retention);
       export = new ManifestExport(parts);
     }
@@ -228,13 +234,12 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     Optional<String> problem = present.problem();
     List<String> warnings = last.warnings();
     DirectoryStatus totals = last.totals();
-    if (options.now() >= statusAt || !problem.equals(last.problem())) {
+    if (options.now() >= statusAt
+        || !problem.equals(last.problem())
+        || !present.shortage().equals(last.shortage())) {
       statusAt = options.now() + STATUS_MILLIS;
       warnings =
-          Stream.of(
-                  aside.warning().stream(),
-                  tree.warnings(),
-                  present.primary().stream().flatMap(Primary::warnings))
+          Stream.of(aside.warning().stream(), present.warnings(), tree.warnings())
               .flatMap(Function.identity())
               .limit(MOST_WARNINGS)
               .toList();
@@ -258,6 +263,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
             present.isServing(),
             present.obstacle(),
             present.fault(),
+            present.shortage(),
             problem,
             warnings,
             totals);

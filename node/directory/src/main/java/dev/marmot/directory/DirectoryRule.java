@@ -13,5 +13,9 @@ public enum DirectoryRule {
   /** A new primary writes all cuts to its files before it serves. */
   RESTORE_BEFORE_SERVING,
   /** The primary keeps the entries that no standby has in its files. */
-  COMPACT_BEHIND_A_STANDBY
+  COMPACT_BEHIND_A_STANDBY,
+  /** The application is paused if no round of a cut is without a change. */
+  PAUSE_TO_SETTLE,
+  /** Each round reads the databases again whose commit can become visible without an event. */
+  REREAD_PENDING_COMMITS
 }

@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param serving it is the primary, and changes of its files replicate
  * @param obstacle why it cannot become the primary now
  * @param fault why it cannot remain the primary
+ * @param shortage why it should hand that role to a node with more room
  * @param problem why it does not replicate
  */
 public record DirectoryView(
@@ -23,6 +24,7 @@ public record DirectoryView(
     boolean serving,
     Optional<String> obstacle,
     Optional<String> fault,
+    Optional<String> shortage,
     Optional<String> problem,
     List<String> warnings,
     DirectoryStatus totals) {}

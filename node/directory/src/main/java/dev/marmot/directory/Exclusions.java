@@ -13,7 +13,12 @@ import java.util.regex.PatternSyntaxException;
  */
 public final class Exclusions {
   /** Belongs to root where the directory is a mount point. */
-  private static final String ALWAYS = "/lost+found";
+  private static final String LOST = "lost+found";
+
+  /** The name under which a standby prepares the copy that replaces a file. */
+  static final String COPY = ".marmot-copy";
+
+  private final List<String> patterns;
 
   private final List<PathMatcher> names = new ArrayList<>();
   private final List<PathMatcher> paths = new ArrayList<>();
@@ -22,8 +27,12 @@ public final class Exclusions {
    * @throws IllegalArgumentException if a pattern is malformed
    */
   public Exclusions(List<String> patterns) {
-    add(ALWAYS);
+    this.patterns = List.copyOf(patterns);
     patterns.forEach(this::add);
+  }
+
+  List<String> patterns() {
+    return patterns;
   }
 
   private void add(String pattern) {
@@ -45,13 +54,16 @@ public final class Exclusions {
 
   /** Whether a path below the directory is excluded. */
   public boolean match(String path) {
-    for (String at = path; !at.isEmpty(); at = FileTree.parent(at)) {
-      Path whole = Path.of(at);
-      if (paths.stream().anyMatch(glob -> glob.matches(whole))
-          || names.stream().anyMatch(glob -> glob.matches(whole.getFileName()))) {
-        return true;
-      }
+    boolean found =
+        (path + "/").startsWith(LOST + "/") || ("/" + path + "/").contains("/" + COPY + "/");
+    for (Path at = path.isEmpty() || patterns.isEmpty() ? null : Path.of(path);
+        at != null && !found;
+        at = at.getParent()) {
+      Path whole = at;
+      found =
+          paths.stream().anyMatch(glob -> glob.matches(whole))
+              || names.stream().anyMatch(glob -> glob.matches(whole.getFileName()));
     }
-    return false;
+    return found;
   }
 }

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.BitSet;
 import java.util.Optional;
 
@@ -10,12 +11,21 @@ final class FileAudit {
   /** A standby must be able to write into its directories. */
   static final int OWNER_ACCESS = 0700;
 
+  static final int OWNER_READ_WRITE = 0600;
+  private static final int OWNER_READ = 0400;
+
   private final FileTree tree;
   private final Manifest manifest;
+  private final Owners owners;
+  private final FormerExclusions formerlyExcluded;
+  private final BlockComparison comparison;
 
-  FileAudit(FileTree tree, Manifest manifest) {
-    this.tree = tree;
-    this.manifest = manifest;
+  FileAudit(ReplicaParts parts) {
+    this.tree = parts.tree();
+    this.manifest = parts.manifest();
+    this.owners = parts.owners();
+    this.formerlyExcluded = parts.formerlyExcluded();
+    this.comparison = new BlockComparison(manifest);
   }
 
   /**
@@ -24,12 +34,14 @@ final class FileAudit {
    * @param reread whether to read a file although it has its stamp
    */
   boolean check(String path, boolean reread) throws IOException {
+    formerlyExcluded.release(path);
+    Optional<FileStat> stat = accessible(path);
     Optional<Manifest.Item> found = manifest.find(path);
     if (found.isEmpty()) {
       return checkUnknown(path);
     }
     Manifest.Item item = found.get();
-    Optional<FileStat> stat = tree.stat(path);
+
     boolean untouched =
         stat.isPresent()
             ? isAsLeft(item, stat.get())
@@ -38,7 +50,7 @@ final class FileAudit {
         switch (item.status()) {
           case CLAIMED, INTERRUPTED -> true;
           case BEHIND -> untouched;
-          case RESTORED -> untouched && !reread;
+          case RESTORED -> untouched && !reread && owners.matches(item.entry(), stat.orElseThrow());
           case DIFFERING -> false;
         };
     if (settled) {
@@ -51,13 +63,33 @@ final class FileAudit {
     return false;
   }
 
+  /** Takes back the access that the application has denied to Marmot's own user. */
+  private Optional<FileStat> accessible(String path) throws IOException {
+    Optional<FileStat> stat = tree.stat(path);
+    int needed =
+        switch (stat.filter(owners::isOwn)
+            .filter(own -> own.uid() != 0)
+            .map(FileStat::type)
+            .orElse(FileStat.Type.OTHER)) {
+          case DIRECTORY -> OWNER_ACCESS;
+          case FILE -> OWNER_READ;
+          case LINK, OTHER -> 0;
+        };
+    if (stat.isEmpty() || (~stat.get().mode() & needed) == 0 || tree.isExcluded(path)) {
+      return stat;
+    }
+    Metadata.setMode(tree.resolve(path), stat.get().mode() | needed);
+    return tree.stat(path);
+  }
+
   private boolean checkUnknown(String path) throws IOException {
     if (DatabaseFiles.isSidecar(tree, path)) {
       return check(DatabaseFiles.owner(path).orElseThrow(), false);
     }
     boolean stray =
         !tree.isExcluded(path)
-            && tree.stat(path).filter(stat -> stat.type() != FileStat.Type.OTHER).isPresent();
+            && tree.stat(path).filter(stat -> stat.type() != FileStat.Type.OTHER).isPresent()
+            && !formerlyExcluded.keeps(path, manifest);
     if (stray) {
       manifest.addStray(path);
     }
@@ -81,6 +113,9 @@ final class FileAudit {
       return item.kind() == FileEntry.Kind.REMOVED;
     }
     FileStat stat = found.get();
+    if (!owners.matches(entry, stat)) {
+      return false;
+    }
     return switch (stat.type()) {
       case DIRECTORY ->
           item.kind() == FileEntry.Kind.DIRECTORY
@@ -91,10 +126,15 @@ final class FileAudit {
           recovered
               && FileBlocks.hasContent(entry)
               && stat.length() == entry.getLength()
-              && stat.mode() == entry.getMode()
+              && (stat.mode() == entry.getMode()
+                  || (owners.isOwn(stat) && stat.mode() == (entry.getMode() | OWNER_READ)))
               // A checkpoint changes the time of a database, but no page.
               && (item.kind() == FileEntry.Kind.DATABASE
                   || stat.modified() == entry.getModifiedNanos())
+              && Files.isReadable(tree.resolve(item.path()))
+              && (item.kind() == FileEntry.Kind.FILE
+                  || stat.length() == 0
+                  || DatabaseFiles.isDatabase(tree, item.path()))
               && differingBlocks(item).isEmpty();
       case OTHER -> false;
     };
@@ -102,15 +142,17 @@ final class FileAudit {
 
   /** The blocks of an entry that the regular file at its path lacks. */
   BitSet differingBlocks(Manifest.Item item) throws IOException {
-    BitSet differing = new BitSet();
     try (FileContent file =
         FileContent.plain(tree.resolve(item.path()), item.entry().getBlockSize())) {
-      for (int block = 0; block < FileBlocks.count(item.entry()); block++) {
+      BitSet differing = comparison.differing(file, item.id(), FileBlocks.count(item.entry()));
+      if (differing.get(0) && item.kind() == FileEntry.Kind.DATABASE) {
         differing.set(
-            block, !FileBlocks.hash(file.read(block)).equals(manifest.hash(item.id(), block)));
+            0,
+            !FileBlocks.hash(StandbyReaders.unmarked(file.read(0)))
+                .equals(manifest.hash(item.id(), 0)));
       }
+      return differing;
     }
-    return differing;
   }
 
   /** A stamp vouches for the content also after a power loss, so the file is synced first. */

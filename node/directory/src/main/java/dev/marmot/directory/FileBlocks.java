@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.util.Arrays;
 
 /** Hashes and positions of blocks. Pure functions. */
 final class FileBlocks {
@@ -17,7 +18,11 @@ final class FileBlocks {
   private FileBlocks() {}
 
   static ByteString hash(byte[] data) {
-    return bytes(Hashing.xxh3_128().hashBytesTo128Bits(data));
+    return hash(data, 0, data.length);
+  }
+
+  static ByteString hash(byte[] data, int offset, int length) {
+    return bytes(Hashing.xxh3_128().hashBytesTo128Bits(data, offset, length));
   }
 
   static ByteString hash(ByteString data) {
@@ -47,11 +52,21 @@ final class FileBlocks {
   /** Zeros stand for what lies beyond the end of the file. */
   static ByteBuffer read(FileChannel file, long offset, int length) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(length);
+    fill(file, offset, buffer);
+    return buffer;
+  }
+
+  /** The same into a buffer on the heap whose position is 0. */
+  static void fill(FileChannel file, long offset, ByteBuffer buffer) throws IOException {
     int read = 0;
     while (buffer.hasRemaining() && read >= 0) {
       read = file.read(buffer, offset + buffer.position());
     }
-    return buffer;
+    Arrays.fill(
+        buffer.array(),
+        buffer.arrayOffset() + buffer.position(),
+        buffer.arrayOffset() + buffer.limit(),
+        (byte) 0);
   }
 
   static void write(FileChannel file, long offset, ByteBuffer data) throws IOException {

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -13,8 +14,15 @@ interface FileContent extends Closeable {
 
   int blockSize();
 
+  /** Fills a new or cleared buffer with the blocks from this one on. */
+  void read(long first, ByteBuffer into) throws IOException;
+
   /** Only the last block can be short. */
-  byte[] read(long number) throws IOException;
+  default byte[] read(long number) throws IOException {
+    ByteBuffer block = ByteBuffer.allocate(lengthOf(number));
+    read(number, block);
+    return block.array();
+  }
 
   default long blocks() {
     return FileBlocks.count(length(), blockSize());
@@ -40,8 +48,8 @@ interface FileContent extends Closeable {
   /** Its length is that at the moment of opening. */
   record Plain(FileChannel file, long length, int blockSize) implements FileContent {
     @Override
-    public byte[] read(long number) throws IOException {
-      return FileBlocks.read(file, number * blockSize, lengthOf(number)).array();
+    public void read(long first, ByteBuffer into) throws IOException {
+      FileBlocks.fill(file, first * blockSize, into);
     }
 
     @Override

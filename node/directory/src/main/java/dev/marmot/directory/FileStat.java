@@ -17,12 +17,23 @@ import java.util.concurrent.TimeUnit;
  *
  * @param modified nanoseconds since 1970
  * @param changed the same for the inode's last change, which no program can set
+ * @param specialMode the set-group-ID and sticky bits of a directory
  */
 record FileStat(
-    Type type, int mode, long length, long modified, long changed, long inode, int links) {
+    Type type,
+    int mode,
+    long length,
+    long modified,
+    long changed,
+    long inode,
+    int links,
+    int uid,
+    int gid,
+    int specialMode) {
   /** In place of a stamp: the file has to be read to know what it holds. */
   static final long UNVERIFIED = 0;
 
+  static final int SPECIAL = 03000;
   private static final int PERMISSIONS = 0777;
   private static final int TYPE = 0170000;
 
@@ -36,7 +47,9 @@ record FileStat(
   static FileStat of(Path path) throws IOException {
     Map<String, Object> found =
         Files.readAttributes(
-            path, "unix:mode,size,lastModifiedTime,ctime,ino,nlink", LinkOption.NOFOLLOW_LINKS);
+            path,
+            "unix:mode,size,lastModifiedTime,ctime,ino,nlink,uid,gid",
+            LinkOption.NOFOLLOW_LINKS);
     int mode = value(found, "mode", Integer.class);
     Type type =
         switch (mode & TYPE) {
@@ -52,10 +65,13 @@ record FileStat(
         value(found, "lastModifiedTime", FileTime.class).to(TimeUnit.NANOSECONDS),
         value(found, "ctime", FileTime.class).to(TimeUnit.NANOSECONDS),
         value(found, "ino", Long.class),
-        value(found, "nlink", Integer.class));
+        value(found, "nlink", Integer.class),
+        value(found, "uid", Integer.class),
+        value(found, "gid", Integer.class),
+        type == Type.DIRECTORY ? mode & SPECIAL : 0);
   }
 
-  private static <T> T value(Map<String, Object> found, String name, Class<T> type) {
+  static <T> T value(Map<String, Object> found, String name, Class<T> type) {
     return type.cast(Objects.requireNonNull(found.get(name)));
   }
 

@@ -2,8 +2,7 @@ package dev.marmot.directory;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -12,9 +11,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,6 +29,15 @@ final class FileTree {
   /** What Java reads in place of bytes that are not text. */
   private static final int REPLACEMENT = 0xfffd;
 
+  /** Twice what one system call takes. */
+  private static final int MAX_PATH_BYTES = 8192;
+
+  private static final int MAX_DEPTH = 2048;
+  private static final int NAME_MAX = 255;
+
+  /** From this depth on, it is faster to have Linux check all ancestors at once. */
+  private static final int DEEP = 32;
+
   private final Path root;
   private final Exclusions excluded;
   private final Object identity;
@@ -35,6 +45,8 @@ final class FileTree {
 
   /** The file system on which each directory was first seen. */
   private final Map<String, Object> devices = new HashMap<>();
+
+  private final Map<Object, String> volumes = new HashMap<>();
 
   FileTree(Path root, Exclusions excluded) throws IOException {
     this.root = root.toRealPath();
@@ -57,7 +69,14 @@ final class FileTree {
 
   /** Remembers the file system of a directory. */
   void noteDevice(String directory) throws IOException {
-    devices.putIfAbsent(directory, device(directory));
+    Object device = device(directory);
+    devices.putIfAbsent(directory, device);
+    volumes.putIfAbsent(device, directory);
+  }
+
+  /** The topmost directory of each file system. */
+  Collection<String> volumes() {
+    return volumes.values();
   }
 
   private Object device(String directory) throws IOException {
@@ -94,30 +113,83 @@ final class FileTree {
 
   /** Whether a path from another node stays below the directory. */
   static boolean isSafe(String path) {
-    return path.indexOf(0) < 0
-        && Stream.of(path.split("/", -1))
-            .noneMatch(name -> name.isEmpty() || name.equals(".") || name.equals(".."));
+    return Stream.of("\0", "//", "/./", "/../").noneMatch(("/" + path + "/")::contains);
   }
 
-  boolean isExcluded(String path) {
-    return excluded.match(path);
+  boolean isExcluded(String path) throws IOException {
+    return matches(excluded, path);
+  }
+
+  /** A sidecar goes with its database, whatever the patterns say: neither is whole alone. */
+  boolean matches(Exclusions patterns, String path) throws IOException {
+    boolean match = patterns.match(path);
+    Optional<String> database =
+        DatabaseFiles.owner(path).filter(owner -> patterns.match(owner) != match);
+    try {
+      return match
+          != (database.isPresent() && is(database.get(), FileStat.Type.FILE) && !isDirectory(path));
+    } catch (AccessDeniedException e) {
+      return match; // listing its directory reports that
+    }
   }
 
   /** Empty if it does not exist, or one of its ancestors is no directory. */
   Optional<FileStat> stat(String path) throws IOException {
-    if (!path.equals(TOP) && (!isSafe(path) || !isDirectory(parent(path)))) {
-      return Optional.empty();
-    }
+    return isReachable(path) ? lstat(path) : Optional.empty();
+  }
+
+  private Optional<FileStat> lstat(String path) throws IOException {
     try {
-      return Optional.of(FileStat.of(root.resolve(path)));
+      return Optional.of(FileStat.of(LongPaths.usable(root.resolve(path))));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (FileSystemException e) {
-      if (path.equals(TOP) || isDirectory(parent(path))) {
-        throw e;
+      // The name of a sidecar can be too long to exist, and a file can replace an ancestor.
+      if (LongPaths.bytes(path.substring(path.lastIndexOf('/') + 1)) > NAME_MAX
+          || String.valueOf(e.getReason()).matches("File name too long|Not a directory")
+          || !isReachable(path)) {
+        return Optional.empty();
       }
-      return Optional.empty(); // a file has just replaced an ancestor
+      throw e;
     }
+  }
+
+  /** Whether all its ancestors are directories, and none a link. */
+  private boolean isReachable(String path) throws IOException {
+    if (!path.equals(TOP) && !isSafe(path)) {
+      return false;
+    }
+    String checked = depth(path) < DEEP ? TOP : parent(path);
+    while (!LongPaths.fits(root.resolve(checked))) {
+      checked = parent(checked);
+    }
+    boolean reachable = checked.equals(TOP) || hasNoLink(root.resolve(checked));
+    for (int end = path.indexOf('/', checked.length());
+        reachable && end >= 0;
+        end = path.indexOf('/', end + 1)) {
+      reachable =
+          lstat(path.substring(0, end))
+              .filter(stat -> stat.type() == FileStat.Type.DIRECTORY)
+              .isPresent();
+    }
+    return reachable;
+  }
+
+  private static boolean hasNoLink(Path place) throws IOException {
+    try {
+      int descriptor = Libc.open(place, Libc.PATH_ONLY);
+      try {
+        return Files.readSymbolicLink(Libc.pathOf(descriptor)).equals(place);
+      } finally {
+        Libc.close(descriptor);
+      }
+    } catch (NoSuchFileException e) {
+      return false;
+    }
+  }
+
+  private static int depth(String path) {
+    return path.length() - path.replace("/", "").length() + 1;
   }
 
   boolean isDirectory(String path) throws IOException {
@@ -128,12 +200,12 @@ final class FileTree {
     return stat(path).filter(stat -> stat.type() == type).isPresent();
   }
 
-  /** The caller must not follow a link at the path itself. */
+  /** The caller must not follow a link at the path itself, nor keep the result. */
   Path resolve(String path) throws IOException {
-    if (!path.equals(TOP) && (!isSafe(path) || !isDirectory(parent(path)))) {
+    if (!isReachable(path)) {
       throw new NoSuchFileException(root + "/" + parent(path), null, "not a directory");
     }
-    return root.resolve(path);
+    return LongPaths.usable(root.resolve(path));
   }
 
   /** Where a link points, in the form in which a standby can create it. */
@@ -143,31 +215,43 @@ final class FileTree {
 
   /** The paths in a directory that are not excluded; none if it is gone. */
   List<String> children(String path) throws IOException {
-    List<String> children = new ArrayList<>();
-    try (DirectoryStream<Path> names = Files.newDirectoryStream(resolve(path))) {
-      for (Path name : names) {
-        pathOf(path, name.getFileName()).ifPresent(children::add);
-      }
+    List<Path> names;
+    try {
+      names = isReachable(path) ? LongPaths.list(root.resolve(path)) : List.of();
     } catch (NoSuchFileException | NotDirectoryException e) {
       return List.of();
-    } catch (DirectoryIteratorException e) {
-      throw e.getCause();
+    }
+    List<String> children = new ArrayList<>();
+    for (Path place : names) {
+      Path name = Objects.requireNonNull(place.getFileName());
+      String child = child(path, name.toString());
+      if (!isText(name)) {
+        uncopied(child, "its name is not UTF-8; rename it");
+      } else if (isTooLong(child)) {
+        uncopied(
+            child,
+            "its path exceeds %,d bytes or %,d levels; move it up"
+                .formatted(MAX_PATH_BYTES, MAX_DEPTH));
+      } else if (!isExcluded(child)) {
+        children.add(child);
+      }
     }
     return children;
   }
 
-  /** Empty if it is excluded, or its name is not text. */
-  Optional<String> pathOf(String parent, Path name) {
-    String path = child(parent, name.toString());
-    if (!isText(name)) {
-      if (Files.exists(root.resolve(parent).resolve(name), LinkOption.NOFOLLOW_LINKS)) {
-        uncopied(path, "its name is not UTF-8; rename it");
-      } else {
-        copied(path);
-      }
-      return Optional.empty();
+  private static boolean isTooLong(String path) {
+    return LongPaths.bytes(path) > MAX_PATH_BYTES || depth(path) > MAX_DEPTH;
+  }
+
+  /** Whether the name of an event concerns the replication. */
+  boolean replicates(String parent, String name) throws IOException {
+    String path = child(parent, name);
+    if (name.indexOf(REPLACEMENT) < 0 && !isTooLong(path)) {
+      return !isExcluded(path);
     }
-    return Optional.of(path).filter(found -> !isExcluded(found));
+    copied(path); // only a listing tells whether it is still there, and with which bytes
+    return children(parent).contains(path)
+        || (!isUncopied(path) && Libc.encoding().newEncoder().canEncode(name));
   }
 
   private static boolean isText(Path name) {
@@ -187,14 +271,17 @@ final class FileTree {
     return uncopied;
   }
 
-  void checkLink(String path) throws IOException {
+  /** Returns whether another server can create the link. */
+  boolean checkLink(String path) throws IOException {
     if (!isText(Files.readSymbolicLink(resolve(path)))) {
       uncopied(path, "it is a link to a name that is not UTF-8; rename that");
-    } else if (resolve(path).resolveSibling(target(path)).normalize().startsWith(root)) {
+      return false;
+    } else if (root.resolve(path).resolveSibling(target(path)).normalize().startsWith(root)) {
       copied(path);
     } else {
       uncopied(path, "it is a link out of the directory, and only the link replicates");
     }
+    return true;
   }
 
   void unreadable(String path) {

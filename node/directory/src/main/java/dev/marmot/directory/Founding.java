@@ -85,9 +85,7 @@ final class Founding {
 
   private void hashContent(HashStream128 digest, String path) throws IOException {
     FileTree tree = parts.tree();
-    if (DatabaseFiles.isJournalValid(tree, path)) {
-      DatabaseFiles.recover(tree, path);
-    }
+
     try (FileContent content = FileContent.open(tree, path)) {
       for (long block = 0; block < content.blocks(); block++) {
         digest.putByteArray(content.read(block));

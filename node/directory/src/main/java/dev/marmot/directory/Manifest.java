@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -265,6 +266,33 @@ final class Manifest implements AutoCloseable {
         .stream()
         .findAny()
         .orElse(ByteString.EMPTY);
+  }
+
+  /** The hashes of consecutive blocks, as far as it has them; none if one in between is missing. */
+  ByteString hashes(long id, long first, int count) {
+    return sql
+        .query(
+            "SELECT CAST(group_concat(hash, '') AS BLOB) FROM (SELECT number, hash FROM block"
+                + " WHERE entry = ?1 AND number >= ?2 AND number < ?2 + ?3 ORDER BY number) HAVING max(number) + 1 = ?2 + count(*)",
+            row -> UnsafeByteOperations.unsafeWrap(row.getBytes(1)),
+            id,
+            first,
+            count)
+        .stream()
+        .findAny()
+        .orElse(ByteString.EMPTY);
+  }
+
+  List<Item> databases() {
+    return sql.query(ITEMS + "WHERE kind = 3", Manifest::item);
+  }
+
+  /** The files and databases that have one of these lengths. */
+  List<String> withLengths(Set<Long> lengths) {
+    return sql.query(
+        "SELECT path FROM entry WHERE kind IN (2, 3) AND length IN (SELECT value FROM json_each(?))",
+        row -> row.getString(1),
+        lengths.toString());
   }
 
   /** Records what the primary has found on its own disk. Returns the id of the row. */

@@ -28,7 +28,9 @@ final class OpenFiles implements Closeable {
   private final List<FileChannel> files = new ArrayList<>();
 
   FileChannel open(Path path) throws IOException {
-    FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+    FileChannel file =
+        FileChannel.open(
+            path, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
     files.add(file);
     return file;
   }

@@ -1,10 +1,11 @@
 package dev.marmot.directory;
 
-import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotLinkException;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -20,14 +21,19 @@ final class PathReader {
   /** A file that has been quiet for so long is synced, so that its stamp can vouch for it. */
   private static final Duration QUIET = Duration.ofSeconds(5);
 
-  /** After so many disturbed reads, a database is read under a reader's lock. */
-  private static final int UNLOCKED_TRIES = 2;
-
   /** From this size on, reading a database whole is worth a warning. */
   static final long LARGE_BYTES = 64 << 20;
 
+  private final ReplicaParts parts;
   private final FileTree tree;
   private final Manifest manifest;
+  private final BlockComparison comparison;
+  private final GrowingFiles growing;
+
+  /** Elsewhere the first write through mmap after a sync changes the stamp. */
+  private final boolean onTmpfs;
+
+  private Set<String> mapped = Set.of();
 
   /** For each database, the index of the image that the manifest has. */
   private final Map<String, WalIndex> indexes = new HashMap<>();
@@ -36,16 +42,44 @@ final class PathReader {
   private final Map<String, Long> stamps = new HashMap<>();
 
   private final Map<String, Reading> unchecked = new HashMap<>();
-  private final Map<String, Integer> disturbances = new HashMap<>();
+
   private final Set<String> commitsPending = new HashSet<>();
   private final Map<String, Integer> fullReads = new TreeMap<>();
 
-  private record Reading(
-      Optional<WalIndex> index, boolean incremental, boolean locked, long stamp) {}
+  private record Reading(Optional<WalIndex> index, boolean locked, long stamp) {
+    /** With an index, the frames that are appended meanwhile do not matter. */
+    boolean isVoided(String path, TreeWatcher.Events events) {
+      if (index.isPresent()) {
+        return events.wrote(path + DatabaseFiles.INDEX) || (!locked && events.wrote(path));
+      }
+      return !locked
+          && (events.wrote(path)
+              || events.has(path + DatabaseFiles.WAL, Inotify.MODIFIED)
+              || events.has(path + DatabaseFiles.JOURNAL, Inotify.MODIFIED));
+    }
+  }
 
-  PathReader(FileTree tree, Manifest manifest) {
-    this.tree = tree;
-    this.manifest = manifest;
+  PathReader(ReplicaParts parts) throws IOException {
+    this.parts = parts;
+    this.tree = parts.tree();
+    this.manifest = parts.manifest();
+    this.comparison = new BlockComparison(manifest);
+    this.growing = new GrowingFiles(tree, manifest, comparison);
+    this.onTmpfs = Files.getFileStore(tree.root()).type().equals("tmpfs");
+  }
+
+  /** The files that the application can write through mmap. */
+  Set<String> mapped() {
+    return mapped;
+  }
+
+  void mapped(Set<String> paths) {
+    mapped = paths;
+  }
+
+  /** See {@link GrowingFiles#compareSkipped}. */
+  Set<String> compareSkipped() throws IOException {
+    return growing.compareSkipped();
   }
 
   /** The databases that can change without an event. */
@@ -64,13 +98,16 @@ final class PathReader {
    * Returns false if the path must be read again before the cut is complete.
    *
    * @param run is told of differences that no event or stamp has shown; all blocks are then read
+   * @param lock whether a database is read under a reader's lock
    */
-  boolean read(String path, CutWriter cut, Optional<Verification> run) throws IOException {
+  boolean read(String path, CutWriter cut, Optional<Verification> run, boolean lock)
+      throws IOException {
     try {
       Optional<FileStat> stat = stat(path);
       Optional<Manifest.Item> known = manifest.find(path);
       if (stat.isEmpty()) {
         forget(path);
+        growing.forget(path);
         tree.copied(path);
         if (known.isPresent()) {
           tree.checkRemoval(path);
@@ -80,15 +117,15 @@ final class PathReader {
       }
       String parent = FileTree.parent(path);
       if (known.isEmpty() && !parent.isEmpty() && !manifest.is(parent, FileEntry.Kind.DIRECTORY)) {
-        return read(parent, cut, Optional.empty())
+        return read(parent, cut, Optional.empty(), false)
             && manifest.is(parent, FileEntry.Kind.DIRECTORY)
-            && read(path, cut, run);
+            && read(path, cut, run, lock);
       }
-      return new Visit(path, stat.get(), known, cut, run).read();
+      return new Visit(path, stat.get(), known, cut, run).read(lock);
     } catch (AccessDeniedException e) {
       tree.unreadable(path);
       return true;
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException | NotLinkException e) {
       indexes.remove(path);
       return false;
     }
@@ -98,33 +135,28 @@ final class PathReader {
     indexes.remove(path);
     stamps.remove(path);
     unchecked.remove(path);
-    disturbances.remove(path);
+
     commitsPending.remove(path);
     fullReads.remove(path);
   }
 
   /** Checks the databases that were read before these events; returns those to read again. */
-  Set<String> check(Set<String> events) {
-    for (String path : events) {
-      if (path.endsWith(DatabaseFiles.INDEX)) {
-        // SQLite may have begun a new index, whose count of commits starts again.
-        DatabaseFiles.owner(path).ifPresent(indexes::remove);
-      }
-    }
+  Set<String> check(TreeWatcher.Events events) {
     Set<String> again = new HashSet<>();
     unchecked.forEach(
         (path, reading) -> {
-          boolean newIndex = events.contains(path + DatabaseFiles.INDEX);
-          if ((!reading.locked() && events.contains(path)) || (reading.incremental() && newIndex)) {
-            disturbances.merge(path, 1, Integer::sum);
+          if (reading.isVoided(path, events)) {
             again.add(path);
-            return;
+          } else {
+            indexes.compute(path, (same, last) -> reading.index().orElse(null));
+            stamps.put(path, reading.stamp());
           }
-          disturbances.remove(path);
-          indexes.compute(path, (same, last) -> newIndex ? null : reading.index().orElse(null));
-          stamps.put(path, reading.stamp());
         });
     unchecked.clear();
+    // SQLite may have begun a new index, whose count of commits starts again.
+    events.paths().stream()
+        .filter(path -> path.endsWith(DatabaseFiles.INDEX) && events.wrote(path))
+        .forEach(path -> DatabaseFiles.owner(path).ifPresent(indexes::remove));
     return again;
   }
 
@@ -164,7 +196,12 @@ final class PathReader {
       this.id = known.map(Manifest.Item::id).orElse(0L);
     }
 
-    boolean read() throws IOException {
+    boolean read(boolean lock) throws IOException {
+      if (parts.host().replicatesOwners()) {
+        parts.owners().describe(tree.resolve(path), stat, known.map(Manifest.Item::entry), entry);
+      } else if (before().hasOwner()) {
+        entry.setOwner(before().getOwner()).setSpecialMode(before().getSpecialMode());
+      }
       if (stat.type() != FileStat.Type.FILE) {
         forget(path);
         readMetadata();
@@ -172,38 +209,55 @@ final class PathReader {
       } else if (stat.length() > CutWriter.MOST_BYTES) {
         throw new IOException(CutWriter.tooLarge(path));
       }
-      DatabaseFiles.checkEngine(tree, path);
-      boolean alone = !DatabaseFiles.hasSidecarPages(tree, path);
+      tree.copied(path);
+      boolean stampTells =
+          !DatabaseFiles.hasSidecarPages(tree, path) && !(onTmpfs && mapped.contains(path));
+      boolean synced = stampTells && known.isPresent() && known.get().stamp() == stat.stamp();
       boolean stamped =
-          alone
-              && known.isPresent()
-              && (known.get().stamp() == stat.stamp()
-                  || stamps.getOrDefault(path, FileStat.UNVERIFIED) == stat.stamp());
-      boolean quiet = alone && stat.age().compareTo(QUIET) > 0;
-      if (stamped && run.isEmpty()) {
-        commitsPending.remove(path);
-      } else if (DatabaseFiles.isDatabase(tree, path)) {
-        return readDatabase(alone && stat.isStampReliable(), stamped);
-      } else {
-        readFile(stamped);
+          synced
+              || (stampTells
+                  && known.isPresent()
+                  && stamps.getOrDefault(path, FileStat.UNVERIFIED) == stat.stamp());
+      boolean quiet = stampTells && stat.age().compareTo(QUIET) > 0;
+      boolean unchanged = stamped && run.isEmpty();
+      if (!unchanged && DatabaseFiles.isDatabase(tree, path)) {
+        return readDatabase(stampTells && stat.isStampReliable(), stamped, lock);
+      } else if (quiet && !synced) {
+        FileTree.sync(tree.resolve(path)); // first, so that a later write through mmap shows
       }
-      if (quiet && (written || known.orElseThrow().stamp() != stat.stamp())) {
-        FileTree.sync(tree.resolve(path));
+      if (!unchanged) {
+        readFile(stamped, quiet || run.isPresent() || mapped.contains(path));
+      } else {
+        commitsPending.remove(path);
+        entry.mergeFrom(before().toBuilder().clearOwner().build());
+        writeIfChanged(); // an entry of format 4 gets its owner
+      }
+      if (quiet && (written || !synced)) {
         manifest.restored(id, stat.stamp());
       }
       return true;
     }
 
+    private FileEntry before() {
+      return known.map(Manifest.Item::entry).orElse(FileEntry.getDefaultInstance());
+    }
+
+    private void writeIfChanged() throws IOException {
+      if (!before().equals(entry.build())) {
+        write();
+      }
+    }
+
     private void readMetadata() throws IOException {
       if (stat.type() == FileStat.Type.LINK) {
+        if (!tree.checkLink(path)) {
+          return;
+        }
         entry.setKind(FileEntry.Kind.LINK).setTarget(tree.target(path));
-        tree.checkLink(path);
       } else {
         entry.setKind(FileEntry.Kind.DIRECTORY).setMode(stat.mode());
       }
-      if (known.filter(item -> item.entry().equals(entry.build())).isEmpty()) {
-        write();
-      }
+      writeIfChanged();
       if (written || known.orElseThrow().stamp() != stat.stamp()) {
         manifest.restored(id, stat.stamp());
       }
@@ -216,18 +270,20 @@ final class PathReader {
       }
     }
 
-    private void readFile(boolean stamped) throws IOException {
+    private void readFile(boolean stamped, boolean whole) throws IOException {
       forget(path);
       try (FileContent content =
           FileContent.plain(tree.resolve(path), FileBlocks.FILE_BLOCK_BYTES)) {
         describe(FileEntry.Kind.FILE, content);
-        if (known.filter(item -> item.entry().equals(entry.build())).isEmpty()) {
-          write();
-        }
-        for (long block = 0; block < content.blocks(); block++) {
-          if (send(content, block) && stamped && FileStat.of(tree.resolve(path)).equals(stat)) {
-            run.ifPresent(verify -> verify.differs(path));
-          }
+        writeIfChanged();
+        long skipped = whole ? 0 : growing.skip(before(), content.length());
+        BitSet blocks = new BitSet();
+        blocks.set((int) skipped, (int) content.blocks());
+        blocks.set(0); // a header can change, and change back
+        if (!send(content, blocks).isEmpty()
+            && stamped
+            && FileStat.of(tree.resolve(path)).equals(stat)) {
+          run.ifPresent(verify -> verify.differs(path));
         }
       }
     }
@@ -241,34 +297,42 @@ final class PathReader {
           .setBlockSize(content.blockSize());
     }
 
-    /** Returns whether the block differs. */
-    private boolean send(FileContent content, long block) throws IOException {
-      byte[] data = content.read(block);
-      ByteString hash = FileBlocks.hash(data);
-      if (hash.equals(manifest.hash(id, block))) {
-        return false;
+    /** Returns those of the blocks that differ. */
+    private BitSet send(FileContent content, BitSet blocks) throws IOException {
+      BitSet differing = new BitSet();
+      for (int from = blocks.nextSetBit(0);
+          from >= 0;
+          from = blocks.nextSetBit(blocks.nextClearBit(from))) {
+        comparison.compare(
+            content,
+            id,
+            from,
+            Math.min(content.blocks(), blocks.nextClearBit(from)),
+            (block, data, hash) -> {
+              write();
+              cut.put(id, block, data, hash);
+              differing.set(block);
+            });
       }
-      write();
-      cut.put(id, block, data, hash);
-      return true;
+      return differing;
     }
 
-    private boolean readDatabase(boolean stampHolds, boolean stamped) throws IOException {
+    private boolean readDatabase(boolean stampHolds, boolean stamped, boolean lock)
+        throws IOException {
       stamps.remove(path);
       unchecked.remove(path);
-      boolean lock = run.isPresent() || disturbances.getOrDefault(path, 0) >= UNLOCKED_TRIES;
+
       Optional<WalIndex> since = Optional.ofNullable(indexes.get(path));
       try (DatabaseImage image = DatabaseImage.open(tree, path, since, lock)) {
         indexes.remove(path); // until the manifest has every block again
-        FileEntry before = known.map(Manifest.Item::entry).orElse(FileEntry.getDefaultInstance());
+        FileEntry before = before();
         Optional<BitSet> changed =
             image
                 .changed()
                 .filter(some -> before.getKind() == FileEntry.Kind.DATABASE)
                 .filter(some -> before.getBlockSize() == image.blockSize());
         boolean surprise = sendPages(image, before, changed);
-        boolean incremental = changed.isPresent() && run.isEmpty();
-        if (incremental) {
+        if (changed.isPresent() && run.isEmpty()) {
           indexes.put(path, since.orElseThrow());
           fullReads.remove(path);
         } else if (written && image.length() >= LARGE_BYTES) {
@@ -280,14 +344,14 @@ final class PathReader {
           commitsPending.remove(path);
         }
         if (!image.isUndisturbed()) {
-          disturbances.merge(path, 1, Integer::sum);
+
           return false;
         } else if (surprise
             && (changed.isPresent() || (stamped && !DatabaseFiles.hasSidecarPages(tree, path)))) {
           run.ifPresent(verify -> verify.differs(path));
         }
         long stamp = stampHolds ? stat.stamp() : FileStat.UNVERIFIED;
-        unchecked.put(path, new Reading(image.index(), incremental, image.isLocked(), stamp));
+        unchecked.put(path, new Reading(image.index(), image.isLocked(), stamp));
         return true;
       }
     }
@@ -303,14 +367,11 @@ final class PathReader {
       int blocks = (int) image.blocks();
       BitSet expected = changed.orElseGet(BitSet::new);
       expected.set((int) Math.min(blocks, FileBlocks.count(before)), blocks);
-      boolean all = changed.isEmpty() || run.isPresent();
-      boolean surprise = false;
-      for (int block = all ? 0 : expected.nextSetBit(0);
-          block >= 0 && block < blocks;
-          block = all ? block + 1 : expected.nextSetBit(block + 1)) {
-        surprise |= send(image, block) && !expected.get(block);
-      }
-      return surprise;
+      BitSet compared = (BitSet) expected.clone();
+      compared.set(0, changed.isEmpty() || run.isPresent() ? blocks : 0);
+      BitSet differing = send(image, compared);
+      differing.andNot(expected);
+      return !differing.isEmpty();
     }
   }
 }

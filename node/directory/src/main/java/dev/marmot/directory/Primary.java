@@ -1,6 +1,7 @@
 package dev.marmot.directory;
 
 import dev.marmot.proto.v1.Cut;
+import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -21,10 +22,12 @@ final class Primary {
 
   private static final long SWEEP_PAUSE_MILLIS = 60_000;
   private static final int SWEEP_PATHS = 100;
+  private static final int AWAITED_SWEEP_PATHS = 5;
   private static final int VERIFY_PATHS = 20;
 
   private final ReplicaParts parts;
   private final Manifest manifest;
+  private final TopDirectory top;
   private final Random ids = new SecureRandom();
   private final Queue<CompletableFuture<Long>> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean ended;
@@ -37,6 +40,7 @@ final class Primary {
   private @Nullable CutSender sender;
   private boolean mayEmpty;
   private boolean begun;
+  private boolean withOwners;
   private long cutAt;
   private long sweepAt;
   private String swept = FileTree.TOP;
@@ -44,7 +48,9 @@ final class Primary {
   /**
    * @param mayEmpty whether the first cut may remove all files
    */
-  Primary(ReplicaParts parts, boolean mayEmpty) {
+  Primary(ReplicaParts parts, TopDirectory top, boolean mayEmpty) throws IOException {
+    this.top = top;
+    this.withOwners = parts.host().replicatesOwners() && !parts.owners().takeUnrecorded();
     this.parts = parts;
     this.manifest = parts.manifest();
     this.capture = new Capture(parts);
@@ -88,13 +94,14 @@ final class Primary {
     boolean wanted = !waiting.isEmpty() || !covered.isEmpty() || capture.isVerifying() || !begun;
     if (!wanted && parts.now() < cutAt) {
       return false;
-    } else if (!wanted) {
-      sweep();
-      if (!capture.hasWork()) {
-        return false;
-      }
+    } else if (!withOwners && parts.host().replicatesOwners()) {
+      withOwners = true;
+      parts.watcher().rescan();
     }
-    takeWaiting();
+    sweep(wanted ? AWAITED_SWEEP_PATHS : SWEEP_PATHS);
+    if (!wanted && !capture.hasWork() && top.change().isEmpty()) {
+      return false;
+    }
     cut = new CutWriter(manifest, parts.options().home());
     capture.begin();
     return true;
@@ -106,10 +113,10 @@ final class Primary {
     }
   }
 
-  /** Looks at stamps now and then: a write through mmap or another hard link raises no event. */
-  private void sweep() {
+  /** Looks at stamps now and then: mmap or a hard link in another process can hide a write. */
+  private void sweep(int paths) {
     if (parts.now() >= sweepAt) {
-      List<Manifest.Item> items = manifest.after(swept, SWEEP_PATHS);
+      List<Manifest.Item> items = manifest.after(swept, paths);
       items.forEach(item -> capture.suspect(item.path()));
       swept = items.isEmpty() ? FileTree.TOP : items.get(items.size() - 1).path();
       sweepAt = items.isEmpty() ? parts.now() + SWEEP_PAUSE_MILLIS : sweepAt;
@@ -118,22 +125,23 @@ final class Primary {
 
   private boolean collect(CutWriter open) throws IOException {
     long start = parts.now();
-    if (!capture.collect(open)) {
+    takeWaiting();
+    if (!capture.collect(open, !covered.isEmpty() || !begun)) {
       return false;
     }
     cutAt = parts.now() + Math.max(GATHER_MILLIS, parts.now() - start);
-    if (open.isEmpty() && begun) {
+    Optional<FileEntry> newTop = top.change();
+    if (open.isEmpty() && newTop.isEmpty() && begun) {
       finish();
       return true;
     }
-    parts.tree().checkRoot();
     open.checkPaths();
     if (open.emptiesDirectory() && !mayEmpty) {
       throw new ReplacedDirectoryException(
           "all files in %s were removed while the application ran; the cluster keeps them"
               .formatted(parts.tree().root()));
     }
-    sender = new CutSender(parts, open.pieces(), ids.nextLong());
+    sender = new CutSender(parts, open.pieces(), newTop, ids.nextLong());
     return true;
   }
 
@@ -166,6 +174,7 @@ final class Primary {
     mayEmpty = false;
     begun = true;
     closeCut();
+    parts.formerlyExcluded().forget();
   }
 
   private void closeCut() throws IOException {

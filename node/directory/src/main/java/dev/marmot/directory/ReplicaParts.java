@@ -16,6 +16,8 @@ record ReplicaParts(
     FileTree tree,
     Manifest manifest,
     TreeWatcher watcher,
+    Owners owners,
+    FormerExclusions formerlyExcluded,
     Runnable wake) {
   /** Returns a call that asks for a step when it ends. */
   <T> CompletableFuture<T> waking(CompletionStage<T> call) {

@@ -1,17 +1,19 @@
 package dev.marmot.directory;
 
 import dev.marmot.proto.v1.FileEntry;
-import dev.marmot.raft.file.FileTrees;
+import dev.marmot.proto.v1.FileOwner;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An empty directory that is filled from a backup. It may be a mount point, so the files are
@@ -19,6 +21,7 @@ import java.util.Map;
  * thread.
  */
 public final class RestoreTarget implements Closeable {
+  private static final Logger log = LoggerFactory.getLogger(RestoreTarget.class);
   private static final String STAGING = ".marmot-restore";
   private static final Exclusions NONE = new Exclusions(List.of());
   private final Path root;
@@ -36,8 +39,8 @@ public final class RestoreTarget implements Closeable {
     this.created = !Files.exists(directory);
     this.root = Files.createDirectories(directory).toRealPath();
     this.staging = root.resolve(STAGING);
-    FileTrees.delete(staging);
-    Restorer.setMode(Files.createDirectory(staging), FileAudit.OWNER_ACCESS);
+    LongPaths.delete(staging);
+    Metadata.setMode(Files.createDirectory(staging), FileAudit.OWNER_ACCESS);
     FileTree.sync(root);
   }
 
@@ -60,42 +63,53 @@ public final class RestoreTarget implements Closeable {
   }
 
   /**
-   * Writes the files of a backup that has been inspected or sealed. They get the directory's owner
-   * if root does so.
+   * Writes the files of a backup that has been inspected or sealed. If the operator has prepared
+   * the directory for another user, that one replaces the owner of the backup's directory.
    */
   public void fill(BackupFile backup) throws IOException {
     FileTree tree = new FileTree(Files.createDirectory(staging.resolve("files")), NONE);
-    Map<String, Object> owner =
-        Files.getAttribute(staging, "unix:uid").equals(0)
-            ? Files.readAttributes(root, "unix:uid,gid")
-            : Map.of();
-    List<Path> directories = new ArrayList<>();
+    Owners owners = new Owners(staging);
+    FileStat found = FileStat.of(root);
+    FileOwner present = owners.of(root, found);
+    Optional<Integer> replaced =
+        backup
+            .top()
+            .map(FileEntry::getOwner)
+            .filter(top -> !created && found.uid() != 0 && !top.getUser().equals(present.getUser()))
+            .map(FileOwner::getUid);
+    UnaryOperator<FileEntry> owned =
+        entry ->
+            entry.hasOwner() && !replaced.equals(Optional.of(entry.getOwner().getUid()))
+                ? entry
+                : entry.toBuilder().setOwner(present.toBuilder().setOwn(true)).build();
+    List<String> directories = new ArrayList<>();
     backup.visit(
         items -> {
           try (OpenFiles written = new OpenFiles()) {
             for (BackupFile.Item item : items) {
               Path place = tree.resolve(item.entry().getPath());
               write(backup, item, place, written);
-              for (Map.Entry<String, Object> id : owner.entrySet()) {
-                Files.setAttribute(
-                    place, "unix:" + id.getKey(), id.getValue(), LinkOption.NOFOLLOW_LINKS);
-              }
+              Metadata.set(place, owned.apply(item.entry()), owners);
               if (item.entry().getKind() == FileEntry.Kind.DIRECTORY) {
-                directories.add(place);
+                directories.add(item.entry().getPath());
               }
             }
             written.sync();
           }
         });
-    for (Path directory : directories) {
-      FileTree.sync(directory);
+    for (String directory : directories) {
+      FileTree.sync(tree.resolve(directory));
     }
+    owners.warnings().forEach(log::warn);
     placing = true;
     for (String name : tree.children(FileTree.TOP)) {
       Files.move(tree.resolve(name), root.resolve(name));
     }
+    if (backup.top().isPresent() && owners.controls(root, found)) {
+      Metadata.set(root, owned.apply(backup.top().get()), owners);
+    }
     FileTree.sync(root);
-    FileTrees.delete(staging);
+    LongPaths.delete(staging);
     FileTree.sync(root);
   }
 
@@ -106,14 +120,13 @@ public final class RestoreTarget implements Closeable {
     if (entry.getKind() == FileEntry.Kind.LINK) {
       Files.createSymbolicLink(place, Path.of(entry.getTarget()));
     } else if (entry.getKind() == FileEntry.Kind.DIRECTORY) {
-      Restorer.setMode(Files.createDirectory(place), entry.getMode() | FileAudit.OWNER_ACCESS);
+      Files.createDirectory(place);
     } else {
       FileChannel file = written.open(Files.createFile(place));
       for (long number = 0; number < FileBlocks.count(entry); number++) {
         FileBlocks.write(
             file, number * entry.getBlockSize(), ByteBuffer.wrap(backup.block(item, number)));
       }
-      Restorer.setMetadata(place, entry);
     }
   }
 
@@ -121,7 +134,7 @@ public final class RestoreTarget implements Closeable {
   @Override
   public void close() throws IOException {
     if (!placing) {
-      FileTrees.delete(staging);
+      LongPaths.delete(staging);
       if (created) {
         Files.delete(root);
       }

@@ -8,7 +8,6 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,7 +19,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Makes a standby's files equal to its manifest. It first claims paths durably, so that a later
@@ -29,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 final class Restorer {
   private static final int PATHS_PER_PASS = 256;
   private static final int BYTES_PER_PASS = 8 << 20;
-  private static final int OWNER_READ_WRITE = 0600;
 
   private final FileTree tree;
   private final Manifest manifest;
@@ -37,7 +34,8 @@ final class Restorer {
   private final UnseenFiles aside;
   private final Pieces pieces;
   private final BlockFetcher fetcher;
-  private final Path home;
+  private final Owners owners;
+  private final StandbyReaders readers;
 
   /** The directories whose names this pass has changed. */
   private final Set<String> renamed = new HashSet<>();
@@ -45,14 +43,20 @@ final class Restorer {
   private int budget;
   private boolean progress;
 
-  Restorer(ReplicaParts parts, FileAudit audit, UnseenFiles aside, Pieces pieces) {
+  Restorer(
+      ReplicaParts parts,
+      FileAudit audit,
+      UnseenFiles aside,
+      Pieces pieces,
+      StandbyReaders readers) {
     this.tree = parts.tree();
     this.manifest = parts.manifest();
     this.audit = audit;
     this.aside = aside;
     this.pieces = pieces;
     this.fetcher = new BlockFetcher(parts);
-    this.home = parts.options().home();
+    this.owners = parts.owners();
+    this.readers = readers;
   }
 
   /** Writes some paths; returns whether it got further. */
@@ -90,6 +94,9 @@ final class Restorer {
 
   private void claim(Manifest.Item item) throws IOException {
     Optional<FileStat> stat = tree.stat(item.path());
+    if (stat.isPresent() && item.status() == Manifest.Status.INTERRUPTED) {
+      Files.deleteIfExists(copyOf(item.path()));
+    }
     if (stat.isPresent()
         && item.status() != Manifest.Status.CLAIMED
         && (item.status() == Manifest.Status.DIFFERING || !audit.isAsLeft(item, stat.get()))) {
@@ -105,7 +112,9 @@ final class Restorer {
   private void examine(Manifest.Item item, FileStat stat) throws IOException {
     String path = item.path();
     boolean interrupted = item.status() == Manifest.Status.INTERRUPTED;
-    if (stat.type() == FileStat.Type.FILE && FileBlocks.hasContent(item.entry())) {
+    if (stat.type() == FileStat.Type.FILE && !Files.isReadable(tree.resolve(path))) {
+      aside.move(path);
+    } else if (stat.type() == FileStat.Type.FILE && FileBlocks.hasContent(item.entry())) {
       examineBlocks(item, interrupted);
     } else if (stat.type() != FileStat.Type.DIRECTORY
         && !interrupted
@@ -143,7 +152,7 @@ final class Restorer {
 
   private void moveSidecars(String path) throws IOException {
     for (String suffix : DatabaseFiles.SUFFIXES) {
-      if (tree.stat(path + suffix).isPresent()) {
+      if (tree.is(path + suffix, FileStat.Type.FILE)) {
         aside.move(path + suffix);
       }
     }
@@ -180,12 +189,13 @@ final class Restorer {
       Files.createSymbolicLink(place, Path.of(item.entry().getTarget()));
     } else {
       Files.createDirectories(place);
-      setMode(place, item.entry().getMode() | FileAudit.OWNER_ACCESS);
     }
+    Metadata.set(place, item.entry(), owners);
     manifest.restored(item.id(), FileStat.of(place).stamp());
   }
 
   private void remove(String path) throws IOException {
+    readers.unlock(path);
     renamed.add(FileTree.parent(path));
     if (tree.stat(path).isPresent()) {
       deleteSidecars(path);
@@ -202,13 +212,18 @@ final class Restorer {
     int most = BYTES_PER_PASS / entry.getBlockSize();
     List<Manifest.Missing> missing = manifest.missing(item.id(), most);
     SortedMap<Long, ByteString> blocks = gather(item, missing);
-    if (blocks.isEmpty() && !missing.isEmpty()) {
+    if ((blocks.isEmpty() && !missing.isEmpty()) || !prepareFile(item)) {
       return;
     }
     progress = true;
     boolean complete = blocks.size() == missing.size() && missing.size() < most;
-    Path place = prepareFile(item.path());
+    boolean database = item.kind() == FileEntry.Kind.DATABASE;
+    Path place = tree.resolve(item.path());
     FileChannel file = written.open(place);
+    if (database) {
+      StandbyReaders.mark(file, false);
+      blocks.computeIfPresent(0L, (first, page) -> StandbyReaders.marked(page));
+    }
     for (Map.Entry<Long, ByteString> block : blocks.entrySet()) {
       FileBlocks.write(
           file, block.getKey() * entry.getBlockSize(), block.getValue().asReadOnlyByteBuffer());
@@ -217,8 +232,12 @@ final class Restorer {
     }
     if (complete) {
       file.truncate(entry.getLength());
-      setMetadata(place, entry);
+      if (database) {
+        StandbyReaders.mark(file, true);
+      }
+      Metadata.set(place, entry, owners);
       manifest.restored(item.id(), FileStat.of(place).stamp());
+      readers.unlock(item.path());
     }
   }
 
@@ -243,36 +262,56 @@ final class Restorer {
     return blocks;
   }
 
-  /** Leaves a writable regular file at the path that has no other name. */
-  private Path prepareFile(String path) throws IOException {
-    Path place = tree.resolve(path);
+  /**
+   * Leaves a writable regular file at the path that has no other name and no reader. Any file is
+   * locked, since it may be an encrypted database.
+   *
+   * @return false while it waits for a reader
+   */
+  private boolean prepareFile(Manifest.Item item) throws IOException {
+    String path = item.path();
     Optional<FileStat> stat = tree.stat(path).filter(one -> one.type() == FileStat.Type.FILE);
     if (stat.isEmpty()) {
       remove(path);
-      return Files.createFile(
-          place,
+      Files.createFile(
+          tree.resolve(path),
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    } else if (stat.get().links() > 1 || !owners.controls(tree.resolve(path), stat.get())) {
+      replaceByCopy(path);
+    } else if ((~stat.get().mode() & FileAudit.OWNER_READ_WRITE) != 0) {
+      Metadata.setMode(tree.resolve(path), stat.get().mode() | FileAudit.OWNER_READ_WRITE);
     }
-    deleteSidecars(path);
-    if (stat.get().links() > 1) {
-      Path copy = home.resolve("unlinking");
-      Files.copy(place, copy, StandardCopyOption.REPLACE_EXISTING);
-      Files.move(copy, place, StandardCopyOption.REPLACE_EXISTING);
-      renamed.add(FileTree.parent(path));
+    StandbyReaders.Access access = readers.lock(path);
+    if (access == StandbyReaders.Access.REPLACE) {
+      replaceByCopy(path);
+      access = readers.lock(path);
     }
-    if ((stat.get().mode() & OWNER_READ_WRITE) != OWNER_READ_WRITE) {
-      setMode(place, stat.get().mode() | OWNER_READ_WRITE);
+    if (access == StandbyReaders.Access.WRITE) {
+      deleteSidecars(path);
     }
-    return place;
+    return access == StandbyReaders.Access.WRITE;
   }
 
-  /** Gives a file the time and the permissions of its entry. */
-  static void setMetadata(Path file, FileEntry entry) throws IOException {
-    Files.setLastModifiedTime(file, FileTime.from(entry.getModifiedNanos(), TimeUnit.NANOSECONDS));
-    setMode(file, entry.getMode());
+  private Path copyOf(String path) throws IOException {
+    return tree.resolve(FileTree.child(FileTree.parent(path), Exclusions.COPY));
   }
 
-  static void setMode(Path path, int mode) throws IOException {
-    Files.setAttribute(path, "unix:mode", mode & 0777);
+  private void replaceByCopy(String path) throws IOException {
+    Path copy = copyOf(path);
+    try {
+      // With the attributes, because an entry of format 4 names no owner.
+      Files.copy(
+          tree.resolve(path),
+          copy,
+          StandardCopyOption.REPLACE_EXISTING,
+          StandardCopyOption.COPY_ATTRIBUTES);
+      Metadata.setMode(copy, FileAudit.OWNER_READ_WRITE);
+      FileTree.sync(copy);
+      deleteSidecars(path);
+      Files.move(copy, tree.resolve(path), StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(copy);
+    }
+    renamed.add(FileTree.parent(path));
   }
 }

@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +26,7 @@ final class Roles implements Closeable {
   private static final Logger log = LoggerFactory.getLogger(Roles.class);
   private static final long STANDBY_MILLIS = 100;
   private static final long SLICE_MILLIS = 100;
+  private static final long OWNERS_MILLIS = 5_000;
 
   private final ReplicaParts parts;
   private final Manifest manifest;
@@ -33,6 +36,10 @@ final class Roles implements Closeable {
   private final ManifestImport download;
   private final LogRetention retention;
   private final Survey standbys;
+  private final StandbyReaders readers;
+  private final TopDirectory top;
+  private final VolumeRoom room;
+  private long ownersAt;
 
   private @Nullable Primary primary;
   private @Nullable CompletableFuture<LogPosition> startMark;
@@ -46,7 +53,10 @@ final class Roles implements Closeable {
     this.parts = parts;
     this.manifest = parts.manifest();
     this.pieces = new Pieces(parts.host().logs());
-    this.standby = new Standby(parts, aside, pieces);
+    this.readers = new StandbyReaders(parts);
+    this.top = new TopDirectory(parts);
+    this.room = new VolumeRoom(parts);
+    this.standby = new Standby(parts, aside, pieces, readers);
     this.founding = new Founding(parts);
     this.download = new ManifestImport(parts);
     this.retention = retention;
@@ -61,6 +71,8 @@ final class Roles implements Closeable {
    * @param urgent somebody waits for a standby's files
    */
   long step(boolean urgent) throws IOException {
+    room.look();
+    readers.releaseReplaced();
     boolean more = follow();
     if (primary != null && primary.hasOpenCut() && retention.isAwaited()) {
       // The cut may need this node's copy of that log, which goes on only after a commit.
@@ -189,6 +201,7 @@ final class Roles implements Closeable {
     boolean elected = manifest.state().getPrimary() == parts.options().self();
     boolean more = false;
     if (isFounded()) {
+      restoreOwners();
       more = standby.step(caughtUp, urgent || elected);
     } else {
       founding.step();
@@ -204,19 +217,36 @@ final class Roles implements Closeable {
     return more;
   }
 
+  /** A package that is installed later creates the application's user. */
+  private void restoreOwners() throws IOException {
+    if (parts.now() >= ownersAt) {
+      ownersAt = parts.now() + OWNERS_MILLIS;
+      if (parts.owners().refresh()) {
+        standby.auditAll();
+      }
+    }
+    // As with its files, what the only server finds counts.
+    if (caughtUp && !parts.host().otherServers().isEmpty()) {
+      top.restore();
+    }
+  }
+
   private boolean isFitToServe() throws IOException {
     return isFounded() ? standby.isFitToServe() : founding.verdict().obstacle().isEmpty();
   }
 
-  private void serve() {
+  private void serve() throws IOException {
+    readers.unlockAll();
     boolean keeps = standby.keepsOwnFiles();
     if (keeps || !isFounded() || !manifest.isRestored()) {
       manifest.keepDifferences();
       manifest.commit();
       parts.watcher().rescan();
+    } else if (parts.formerlyExcluded().hasFiles()) {
+      parts.watcher().rescan();
     }
     deposition = Optional.empty();
-    primary = new Primary(parts, keeps);
+    primary = new Primary(parts, top, keeps);
   }
 
   private void depose(String why) throws IOException {
@@ -311,6 +341,21 @@ final class Roles implements Closeable {
         : founding.verdict().problem().or(() -> Optional.of("it waits for the first files"));
   }
 
+  /** Why the primary role belongs on another node. */
+  Optional<String> shortage() {
+    return room.shortage();
+  }
+
+  Stream<String> warnings() {
+    return Stream.of(
+            room.warning().stream(),
+            primary().stream().flatMap(Primary::warnings),
+            parts.owners().warnings(),
+            top.warning().stream(),
+            parts.formerlyExcluded().warning(parts.options().self(), manifest).stream())
+        .flatMap(Function.identity());
+  }
+
   DirectoryReport report() {
     if (!isFounded()) {
       return founding.report();
@@ -318,7 +363,8 @@ final class Roles implements Closeable {
     DirectoryReport.Builder report =
         DirectoryReport.newBuilder()
             .setCuts(manifest.state().getCuts())
-            .setComplete(obstacle().isEmpty() && !standby.keepsOwnFiles());
+            .setComplete(obstacle().isEmpty() && !standby.keepsOwnFiles())
+            .setHasRoom(room.isOffered());
     retention.restored().ifPresent(report::setRestored);
     return report.build();
   }
@@ -343,7 +389,8 @@ final class Roles implements Closeable {
 
   @Override
   public void close() throws IOException {
-    try (download) {
+    try (download;
+        readers) {
       endPrimary();
     }
   }

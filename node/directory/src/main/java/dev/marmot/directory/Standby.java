@@ -24,11 +24,15 @@ final class Standby {
   private final UnseenFiles aside;
   private final Restorer restorer;
   private final Survey survey;
+  private final StandbyReaders readers;
   private final NavigableSet<String> suspects = new TreeSet<>();
 
   private boolean audited;
   private Fallback fallback = Fallback.UNKNOWN;
   private long restoreAt;
+
+  /** The last term before which it has rid the databases of readers. */
+  private long clearedTerm;
 
   /** What replaces the files of the last writer that differ from its last cut. */
   private enum Fallback {
@@ -40,12 +44,13 @@ final class Standby {
     OWN_FILES
   }
 
-  Standby(ReplicaParts parts, UnseenFiles aside, Pieces pieces) {
+  Standby(ReplicaParts parts, UnseenFiles aside, Pieces pieces, StandbyReaders readers) {
+    this.readers = readers;
     this.parts = parts;
     this.manifest = parts.manifest();
-    this.audit = new FileAudit(parts.tree(), manifest);
+    this.audit = new FileAudit(parts);
     this.aside = aside;
-    this.restorer = new Restorer(parts, audit, aside, pieces);
+    this.restorer = new Restorer(parts, audit, aside, pieces, readers);
     this.survey = new Survey(parts);
     auditAll();
   }
@@ -118,10 +123,24 @@ final class Standby {
     if (!audited || fallback == Fallback.OWN_FILES) {
       return audited;
     }
+    displaceReaders();
     suspects.addAll(parts.watcher().drain().paths());
     return auditSome()
         && (manifest.isRestored()
             || !parts.options().follows(DirectoryRule.RESTORE_BEFORE_SERVING));
+  }
+
+  /** Has the databases written again whose readers would block the application. */
+  private void displaceReaders() throws IOException {
+    if (clearedTerm == manifest.state().getTerm()) {
+      return;
+    }
+    clearedTerm = manifest.state().getTerm();
+    for (Manifest.Item item : manifest.databases()) {
+      if (item.status() == Manifest.Status.RESTORED && readers.blocksWriters(item.path())) {
+        manifest.status(item.id(), Manifest.Status.BEHIND);
+      }
+    }
   }
 
   private boolean mayRestore() throws IOException {

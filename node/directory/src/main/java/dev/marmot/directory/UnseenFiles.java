@@ -2,7 +2,6 @@ package dev.marmot.directory;
 
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -11,7 +10,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.Comparator;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,9 +37,9 @@ final class UnseenFiles {
   void copy(String path) throws IOException {
     Path copy = place(path);
     try {
-      copy(tree.resolve(path), copy);
+      copy(tree.root().resolve(path), copy);
     } catch (IOException e) {
-      Files.deleteIfExists(copy); // each try on a full disk would leave a part
+      LongPaths.delete(copy); // each try on a full disk would leave a part
       throw e;
     }
     syncParents(copy);
@@ -49,49 +47,47 @@ final class UnseenFiles {
 
   /** The same, and removes the original with everything below it. */
   void move(String path) throws IOException {
-    Path source = tree.resolve(path);
     Path target = place(path);
     try {
-      Files.move(source, target, StandardCopyOption.ATOMIC_MOVE);
-      if (Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(target)) {
-        FileTree.sync(target);
+      Path moved =
+          Files.move(tree.resolve(path), LongPaths.usable(target), StandardCopyOption.ATOMIC_MOVE);
+      if (Files.isRegularFile(moved, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(moved)) {
+        FileTree.sync(moved);
       }
       syncParents(target);
     } catch (AtomicMoveNotSupportedException e) {
-      copy(source, target);
+      copy(tree.root().resolve(path), target);
       syncParents(target);
-      try (Stream<Path> all = Files.walk(source)) {
-        for (Path one : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(one);
-        }
-      }
+      LongPaths.delete(tree.root().resolve(path));
     }
   }
 
   /** A socket or a device holds no data. */
   private static void copy(Path source, Path target) throws IOException {
-    FileStat.Type type = FileStat.of(source).type();
+    FileStat.Type type = FileStat.of(LongPaths.usable(source)).type();
     if (type == FileStat.Type.DIRECTORY) {
-      Files.createDirectory(target);
-      try (DirectoryStream<Path> children = Files.newDirectoryStream(source)) {
-        for (Path child : children) {
-          copy(child, target.resolve(child.getFileName()));
-        }
+      Files.createDirectory(LongPaths.usable(target));
+      for (Path child : LongPaths.list(source)) {
+        copy(child, target.resolve(child.getFileName()));
       }
     } else if (type != FileStat.Type.OTHER) {
-      Files.copy(source, target, LinkOption.NOFOLLOW_LINKS, StandardCopyOption.COPY_ATTRIBUTES);
+      Files.copy(
+          LongPaths.usable(source),
+          LongPaths.usable(target),
+          LinkOption.NOFOLLOW_LINKS,
+          StandardCopyOption.COPY_ATTRIBUTES);
     }
     if (type == FileStat.Type.DIRECTORY || type == FileStat.Type.FILE) {
-      FileTree.sync(target);
+      FileTree.sync(LongPaths.usable(target));
     }
   }
 
   private Path place(String path) throws IOException {
-    while (folder == null || !isFree(folder, path)) {
+    while (folder == null || !makeWay(folder, path)) {
       folder = folders.resolve(NAME.format(Instant.now()));
     }
     Path place = folder.resolve(path);
-    Files.createDirectories(folder.resolve(FileTree.parent(path)));
+
     log.atWarn()
         .addKeyValue("path", path)
         .addKeyValue("copy", place)
@@ -99,19 +95,23 @@ final class UnseenFiles {
     return place;
   }
 
-  private static boolean isFree(Path folder, String path) {
-    for (String at = FileTree.parent(path); !at.isEmpty(); at = FileTree.parent(at)) {
-      if (Files.exists(folder.resolve(at), LinkOption.NOFOLLOW_LINKS)
-          && !Files.isDirectory(folder.resolve(at), LinkOption.NOFOLLOW_LINKS)) {
+  /** Creates the ancestors of a path in a folder. False if the path or one of them is taken. */
+  private static boolean makeWay(Path folder, String path) throws IOException {
+    Files.createDirectories(folder);
+    for (int end = path.indexOf('/'); end >= 0; end = path.indexOf('/', end + 1)) {
+      Path ancestor = LongPaths.usable(folder.resolve(path.substring(0, end)));
+      if (!Files.exists(ancestor, LinkOption.NOFOLLOW_LINKS)) {
+        Files.createDirectory(ancestor);
+      } else if (!Files.isDirectory(ancestor, LinkOption.NOFOLLOW_LINKS)) {
         return false;
       }
     }
-    return !Files.exists(folder.resolve(path), LinkOption.NOFOLLOW_LINKS);
+    return !Files.exists(LongPaths.usable(folder.resolve(path)), LinkOption.NOFOLLOW_LINKS);
   }
 
   private void syncParents(Path kept) throws IOException {
     for (Path at = kept; at != null && at.startsWith(folders); at = at.getParent()) {
-      FileTree.sync(Objects.requireNonNull(at.getParent()));
+      FileTree.sync(LongPaths.usable(Objects.requireNonNull(at.getParent())));
     }
   }
 

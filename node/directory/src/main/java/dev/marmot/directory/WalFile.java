@@ -45,8 +45,8 @@ record WalFile(FileChannel file, int pageSize) {
     return FileBlocks.read(file, 16, Long.BYTES).getLong(0);
   }
 
-  byte[] page(int frame) throws IOException {
-    return FileBlocks.read(file, offset(frame) + FRAME_HEADER_BYTES, pageSize).array();
+  void readPage(int frame, ByteBuffer into) throws IOException {
+    FileBlocks.fill(file, offset(frame) + FRAME_HEADER_BYTES, into);
   }
 
   /** The frames after one and up to another, as far as they have these salts. */

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.util.Optional;
 
 /**
@@ -15,28 +14,12 @@ import java.util.Optional;
  * @param pages the size of the database; only valid if there are frames
  * @param salts mark the frames since the last restart of the log
  * @param checkpointed how many frames are in the database file
+ * @param attempted up to which frame a checkpoint has begun to write that file
  */
-record WalIndex(int commits, int frames, int pages, long salts, int checkpointed) {
-  /** A checkpoint needs this byte exclusively to write the database file. */
-  private static final int READ_LOCK_0 = 123;
-
-  /** Every connection holds this byte shared. */
-  private static final int CONNECTED = 128;
-
+record WalIndex(int commits, int frames, int pages, long salts, int checkpointed, int attempted) {
+  private static final int ATTEMPTED_AT = 128;
   private static final int HEADER_BYTES = 48;
   private static final int TRIES = 100;
-
-  /** Whether a connection of another process maintains the file. */
-  static boolean isInUse(FileChannel index) throws IOException {
-    try (FileLock alone = index.tryLock(CONNECTED, 1, false)) {
-      return alone == null;
-    }
-  }
-
-  /** Holds checkpoints off until the channel is closed; false if one is running. */
-  static boolean blockCheckpoints(FileChannel index) throws IOException {
-    return index.tryLock(READ_LOCK_0, 1, true) != null;
-  }
 
   /** Empty while a connection has to rebuild the index. */
   static Optional<WalIndex> read(FileChannel index) throws IOException {
@@ -50,15 +33,20 @@ record WalIndex(int commits, int frames, int pages, long salts, int checkpointed
             ? Optional.empty()
             : Optional.of(
                 new WalIndex(
-                    first.getInt(8), first.getInt(16), first.getInt(20), salts, first.getInt(96)));
+                    first.getInt(8),
+                    first.getInt(16),
+                    first.getInt(20),
+                    salts,
+                    first.getInt(96),
+                    first.getInt(ATTEMPTED_AT)));
       }
       Thread.onSpinWait();
     }
     return Optional.empty();
   }
 
-  /** Both copies of the header, and the count of checkpointed frames. */
+  /** Both copies of the header, and the state of checkpoints. */
   private static ByteBuffer start(FileChannel index) throws IOException {
-    return FileBlocks.read(index, 0, 2 * HEADER_BYTES + Integer.BYTES).rewind();
+    return FileBlocks.read(index, 0, ATTEMPTED_AT + Integer.BYTES).rewind();
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Cuts that are made while another process writes. */
+/** Cuts that are made while a process writes that Marmot cannot pause. */
 final class ConcurrentCaptureTest {
   @TempDir private Path folder;
 

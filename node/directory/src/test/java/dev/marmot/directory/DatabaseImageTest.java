@@ -113,17 +113,49 @@ final class DatabaseImageTest {
   }
 
   @Test
-  void writerThatCrashedInACommit_isRolledBackFirst() throws IOException {
+  void commitUnderWay_isLeftOutWhetherItsWriterLivesOrNot() throws IOException {
     String committed = sqlite.hash(database);
-    sqlite.run(database, "PRAGMA cache_size=1", "BEGIN", "UPDATE t SET data = randomblob(3000)");
-    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
-    sqlite.close();
-    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
-
-    assertThat(DatabaseFiles.recover(tree, NAME)).isTrue();
-
+    sqlite.run(
+        database,
+        "PRAGMA synchronous=FULL",
+        "PRAGMA cache_size=1",
+        "BEGIN",
+        "UPDATE t SET data = randomblob(3500)",
+        "INSERT INTO t SELECT NULL, data FROM t");
+    byte[] halfDone = Files.readAllBytes(database);
+    assertThat(Listing.hash(halfDone)).isNotEqualTo(committed);
     try (DatabaseImage image = open(Optional.empty())) {
       assertThat(hash(image)).isEqualTo(committed);
+    }
+    sqlite.close();
+    try (DatabaseImage image = open(Optional.empty())) {
+      assertThat(hash(image)).isEqualTo(committed);
+    }
+    assertThat(database).as("the application's own file").hasBinaryContent(halfDone);
+    assertThat(DatabaseFiles.recover(tree, NAME)).isTrue();
+    assertThat(Listing.hash(Files.readAllBytes(database))).isEqualTo(committed);
+  }
+
+  @Test
+  void commitUnderWayWithoutAJournal_isNotRead() throws IOException {
+    sqlite.run(
+        database,
+        "PRAGMA journal_mode=MEMORY",
+        "PRAGMA cache_size=1",
+        "BEGIN",
+        "UPDATE t SET data = randomblob(3000)");
+    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
+  }
+
+  @Test
+  void checkpointDuringARead_succeedsAndVoidsIt() throws IOException {
+    sqlite.run(database, "PRAGMA journal_mode=WAL", "PRAGMA busy_timeout=0");
+    update(1);
+    try (DatabaseImage image = open(Optional.empty())) {
+      update(2);
+      assertThat(image.isUndisturbed()).isTrue();
+      assertThat(sqlite.run(database, "PRAGMA wal_checkpoint(TRUNCATE)")).isEqualTo("0");
+      assertThat(image.isUndisturbed()).isFalse();
     }
   }
 }

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
@@ -19,39 +20,14 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class DirectoryReplicaTest {
-  @TempDir private Path folder;
-  private TestCluster cluster;
-  private TestCluster.Node one;
-  private TestCluster.Node two;
-
-  @BeforeEach
-  void createNodes() throws IOException {
-    cluster = new TestCluster(folder, 2, new Random(1));
-    one = cluster.node(1);
-    two = cluster.node(2);
-  }
-
-  @AfterEach
-  void stopNodes() throws IOException {
-    cluster.close();
-  }
-
-  private static Path write(TestCluster.Node node, String path, String text) throws IOException {
-    Files.createDirectories(node.root.resolve(FileTree.parent(path)));
-    return Files.writeString(node.root.resolve(path), text);
-  }
+final class DirectoryReplicaTest extends TwoNodes {
 
   @Test
   void oneNodeHasFiles_onlyItCanBegin() throws IOException {
@@ -341,6 +317,51 @@ final class DirectoryReplicaTest {
   }
 
   @Test
+  void sidecars_goWithTheirDatabaseWhateverIsExcluded() throws IOException {
+    cluster.excluded = List.of("*-wal", "*-shm", "cache.db");
+    try (SqlProcess sqlite = new SqlProcess(folder)) {
+      cluster.startWith(one);
+      sqlite.run(one.root.resolve("app.db"), "PRAGMA journal_mode=WAL", "CREATE TABLE t(x)");
+      shell(
+          one.root,
+          "echo encrypted | tee secret.db secret.db-wal cache.db cache.db-journal other-wal");
+      cluster.settle(one);
+      sqlite.run(one.root.resolve("app.db"), "INSERT INTO t VALUES(7)");
+      cluster.settle(one);
+      assertThat(shell(two.root, "echo *; sqlite3 app.db 'SELECT x FROM t'"))
+          .isEqualTo("app.db secret.db secret.db-wal\n7");
+      shell(one.root, "rm secret*");
+      cluster.settle(one);
+      assertThat(shell(two.root, "echo *")).isEqualTo("app.db");
+    }
+  }
+
+  @Test
+  void removedPattern_leavesItsFilesAndReplicatesThem() throws IOException {
+    cluster.excluded = List.of("avatars");
+    write(one, "avatars/a", "first");
+    cluster.startWith(one);
+    cluster.settle(one);
+    cluster.excluded = List.of();
+    for (int restart = 0; restart < 2; restart++) {
+      cluster.close();
+      cluster.elect(two);
+      cluster.startWith(two);
+      write(two, "avatars/b", "second");
+      cluster.settle(two);
+      assertThat(warnings(one)).singleElement().asString().contains("avatars/a", "primary move 1");
+    }
+    cluster.failOverTo(one);
+    cluster.settle(one);
+    assertThat(shell(two.root, "cat avatars/*")).isEqualTo("firstsecond");
+    assertThat(warnings(one)).isEmpty();
+    write(one, "avatars/c", "unsent");
+    cluster.failOverTo(two);
+    cluster.settle(two);
+    assertThat(one.setAside()).containsExactly("avatars/c: unsent");
+  }
+
+  @Test
   void unsafePaths_areNamedByDoctorAndStatus() throws IOException, InterruptedException {
     write(one, "fine", "text");
     write(one, "secret.db", "no SQLite header");
@@ -359,17 +380,21 @@ final class DirectoryReplicaTest {
     Set<String> unsafe =
         DirectoryDoctor.examine(one.root, new Exclusions(List.of())).problems().keySet();
 
-    assertThat(unsafe).containsExactly("latin\ufffd", "secret.db", "uploads");
+    assertThat(unsafe).containsExactly("latin\ufffd", "uploads");
     assertThat(one.view().warnings())
         .map(warning -> warning.split(" ", 2)[0])
         .containsExactlyElementsOf(unsafe);
   }
 
   @Test
-  void moreEventsThanJavaKeeps_allFilesArrive() throws IOException {
+  void moreEventsThanAreKept_allFilesArrive() throws IOException {
     cluster.startWith(one);
     for (int i = 0; i < 300; i++) {
       write(one, "f" + i, "text");
+    }
+    Path renamed = one.root.resolve("f0");
+    for (int i = 0; i < 110_000; i++) {
+      renamed = Files.move(renamed, one.root.resolve("r" + i), StandardCopyOption.ATOMIC_MOVE);
     }
     cluster.settle(one);
     assertThat(Listing.paths(two.root)).hasSize(300);

@@ -32,9 +32,12 @@ final class DirectorySimulationTest {
     assertThat(confirmed).isPositive();
   }
 
+  /** Its application never writes during a cut, so other tests leave out the rules for that. */
   @Tag("slow")
   @ParameterizedTest
-  @EnumSource(DirectoryRule.class)
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"PAUSE_TO_SETTLE", "REREAD_PENDING_COMMITS"})
   void withoutARule_aScheduleFails(DirectoryRule rule) throws IOException {
     try (SqlProcess sqlite = new SqlProcess(folder)) {
       assertThatThrownBy(

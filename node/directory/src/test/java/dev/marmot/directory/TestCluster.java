@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,14 @@ final class TestCluster implements AutoCloseable {
   Set<DirectoryRule> leftOut = Set.of();
   List<String> excluded = List.of();
   int seed;
+  boolean owners = true;
+  Set<String> mapped = Set.of();
+  Supplier<Runnable> pause = () -> () -> {};
+  int pauses;
+
+  /** Runs before the primary reads any path, among other moments. */
+  Runnable onRead = () -> {};
+
   long term;
   private final Path folder;
 
@@ -166,6 +175,28 @@ final class TestCluster implements AutoCloseable {
     public boolean applicationRuns() {
       return applicationRuns;
     }
+
+    @Override
+    public Runnable pauseApplication() {
+      pauses++;
+      return pause.get();
+    }
+
+    @Override
+    public Set<String> mappedPaths() {
+      return mapped;
+    }
+
+    @Override
+    public boolean replicatesOwners() {
+      onRead.run();
+      return owners;
+    }
+
+    @Override
+    public boolean isEligible() {
+      return true;
+    }
   }
 
   void pass(long millis) {
@@ -241,6 +272,19 @@ final class TestCluster implements AutoCloseable {
                     node ->
                         node.view().position() >= confirmed.join()
                             && node.view().problem().isEmpty()));
+  }
+
+  /** Saves a backup on a node, and restores it into a new directory. */
+  Path restoredBackup(Node node) throws IOException {
+    Path place = Files.createTempDirectory(folder, "backup");
+    try (OnlineBackup backup = node.replica().backUp(place.resolve("file"))) {
+      for (int rounds = 0; backup.step().isEmpty(); rounds++) {
+        assertThat(rounds).isLessThan(500);
+        round();
+      }
+    }
+    BackupTest.restore(place.resolve("file"), place.resolve("restored"));
+    return place.resolve("restored");
   }
 
   @Override

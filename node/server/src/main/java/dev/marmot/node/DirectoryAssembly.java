@@ -62,7 +62,15 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     member.takePart(
         raft,
         () -> {
-          directory.start(raft, links::to, availability::applicationRuns);
+          directory.start(
+              raft,
+              links::to,
+              member.format,
+              new ReplicatedDirectory.Application(
+                  primaries::isEligible,
+                  availability::applicationRuns,
+                  availability::pauseApplication,
+                  availability::applicationProcesses));
           archive.start();
         });
     DirectoryData data = new DirectoryData(raft, directory, primaries, availability, archive);

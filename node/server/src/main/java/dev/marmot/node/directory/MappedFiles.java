@@ -1,50 +1,53 @@
 package dev.marmot.node.directory;
 
 import dev.marmot.directory.Exclusions;
-import dev.marmot.node.replication.lease.Lease;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds the files that the application writes through mmap, which raises no event. Thread-safe. */
+/**
+ * Finds the files that the application writes through mmap, which raises no event. Confined to the
+ * directory's thread.
+ */
 final class MappedFiles {
   private static final Logger log = LoggerFactory.getLogger(MappedFiles.class);
-  private static final long FRESH_MILLIS = 10_000;
+
+  /** A search is repeated after so many times its duration, which bounds its share of the time. */
+  private static final int SPACING = 50;
+
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Address, permissions, offset, device, inode and path, as proc(5) lists them. */
   private static final Pattern SHARED_WRITABLE = Pattern.compile("\\S+ .w.s \\S+ \\S+ \\S+ +(/.*)");
 
   private final Path root;
   private final Exclusions excluded;
-  private List<String> found = List.of();
-  private long lookAt;
+  private Set<String> found = Set.of();
+  private long searchAt = System.nanoTime();
 
   MappedFiles(Path root, Exclusions excluded) {
     this.root = root;
     this.excluded = excluded;
   }
 
-  synchronized List<String> warnings() {
-    if (Lease.now() >= lookAt) {
-      lookAt = Lease.now() + FRESH_MILLIS;
+  Set<String> paths(Supplier<List<Long>> processes) {
+    long start = System.nanoTime();
+    if (start - searchAt >= 0) {
       found =
-          ProcessHandle.current()
-              .descendants()
-              .flatMap(process -> written(maps(process.pid())))
-              .distinct()
-              .sorted()
-              .map(
-                  path ->
-                      "a failover can lose the last minute of %s: the application writes it through mmap"
-                          .formatted(path))
-              .toList();
+          processes.get().stream().flatMap(pid -> written(maps(pid))).collect(Collectors.toSet());
+      long end = System.nanoTime();
+      searchAt = end + Math.min(MAX_AGE_NANOS, SPACING * (end - start));
     }
     return found;
   }
@@ -63,6 +66,7 @@ final class MappedFiles {
   Stream<String> written(String maps) {
     String top = root + "/";
     return maps.lines()
+        .filter(line -> line.contains(top))
         .map(SHARED_WRITABLE::matcher)
         .filter(Matcher::matches)
         .map(line -> line.group(1))

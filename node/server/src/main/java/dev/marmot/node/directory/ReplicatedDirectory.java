@@ -7,6 +7,8 @@ import dev.marmot.directory.DirectoryView;
 import dev.marmot.directory.Exclusions;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
@@ -36,7 +38,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** The directory of {@code --data-dir}, with the thread that replicates it. Thread-safe. */
 public final class ReplicatedDirectory implements WritableReplica, AutoCloseable {
@@ -132,19 +133,38 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
    * @param links for calls that carry blocks
    */
   public void start(
-      RaftNode node, Function<NodeId, PeerMethod.Callee> links, BooleanSupplier applicationRuns) {
+      RaftNode node,
+      Function<NodeId, PeerMethod.Callee> links,
+      ClusterFormat format,
+      Application application) {
     // The watchdog of an earlier process stops its application within a lease.
     long lease = config.availability().election().lease().toMillis();
     long stoppedAt = term().primary() == self ? lease : 0;
     raft.complete(node);
-    replica.start(
-        new Host(
-            self, node, links, () -> Lease.now() < stoppedAt || applicationRuns.getAsBoolean()));
+    replica.start(new Host(self, node, links, format, application, mapped, stoppedAt));
     loop.start();
   }
 
+  /**
+   * The supervised application. Its functions are thread-safe.
+   *
+   * @param mayRun whether this node's options and vote let it be the primary
+   * @param pause returns what resumes it
+   */
+  public record Application(
+      BooleanSupplier mayRun,
+      BooleanSupplier runs,
+      Supplier<Runnable> pause,
+      Supplier<List<Long>> processes) {}
+
   private record Host(
-      int self, RaftNode logs, Function<NodeId, PeerMethod.Callee> links, BooleanSupplier running)
+      int self,
+      RaftNode logs,
+      Function<NodeId, PeerMethod.Callee> links,
+      ClusterFormat format,
+      Application application,
+      MappedFiles mapped,
+      long stoppedAt)
       implements DirectoryHost {
     @Override
     public List<Integer> otherServers() {
@@ -161,7 +181,27 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
 
     @Override
     public boolean applicationRuns() {
-      return running.getAsBoolean();
+      return Lease.now() < stoppedAt || application.runs().getAsBoolean();
+    }
+
+    @Override
+    public Runnable pauseApplication() {
+      return application.pause().get();
+    }
+
+    @Override
+    public Set<String> mappedPaths() {
+      return mapped.paths(application.processes());
+    }
+
+    @Override
+    public boolean replicatesOwners() {
+      return format.allows(WireFeature.OWNERS);
+    }
+
+    @Override
+    public boolean isEligible() {
+      return application.mayRun().getAsBoolean();
     }
   }
 
@@ -194,11 +234,7 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   }
 
   public List<String> warnings() {
-    DirectoryView view = view();
-    return Stream.concat(
-            view.warnings().stream(), view.serving() ? mapped.warnings().stream() : Stream.empty())
-        .map(Escapes::line)
-        .toList();
+    return view().warnings().stream().map(Escapes::line).toList();
   }
 
   /** See {@link DirectoryReplica#keepOwnFiles}. */
@@ -293,6 +329,11 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
       workedAt = Lease.now();
     }
     return view().fault().or(() -> error.filter(why -> Lease.now() - workedAt > ERROR_MILLIS));
+  }
+
+  @Override
+  public Optional<String> shortage() {
+    return view().shortage();
   }
 
   @Override

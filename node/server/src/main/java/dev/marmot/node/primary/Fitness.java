@@ -52,7 +52,7 @@ final class Fitness {
       return Optional.of("it runs with --candidate never");
     }
     return voters.isEmpty() || voters.contains(self)
-        ? Optional.empty()
+        ? replica.shortage()
         : Optional.of("it does not vote");
   }
 

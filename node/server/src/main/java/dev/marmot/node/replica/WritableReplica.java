@@ -34,6 +34,11 @@ public interface WritableReplica extends Replica {
   /** What makes a primary give its lease up. */
   Optional<String> fault();
 
+  /** What makes a primary hand over, and keeps a standby from taking over. */
+  default Optional<String> shortage() {
+    return Optional.empty();
+  }
+
   /** What keeps a standby from becoming the primary for now. */
   Optional<String> delay();
 

@@ -1,0 +1,103 @@
+package dev.marmot.directory;
+
+import com.sun.jna.Native;
+import com.sun.jna.Platform;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+
+/** The calls of Linux that Java 17 lacks, with their numbers on x86-64 and ARM64. Thread-safe. */
+final class Libc {
+  static final int READ_ONLY = 0;
+  static final int READ_WRITE = 2;
+  static final int NON_BLOCKING = 04000;
+  static final int PATH_ONLY = 010000000;
+  static final int NO_FOLLOW = Platform.isARM() ? 0100000 : 0400000;
+  static final int EAGAIN = 11;
+  static final int ENOSPC = 28;
+  private static final int ENOENT = 2;
+  private static final int EACCES = 13;
+  private static final int ENOTDIR = 20;
+  private static final int ELOOP = 40;
+  private static final int WORKING_DIRECTORY = -100;
+
+  static {
+    // JNA would unpack itself into the home directory, which may be the replicated one.
+    System.getProperties().putIfAbsent("jna.tmpdir", System.getProperty("java.io.tmpdir"));
+    Native.register(Libc.class, com.sun.jna.NativeLibrary.getProcess());
+  }
+
+  private Libc() {}
+
+  static native int close(int descriptor);
+
+  static native int dup2(int from, int to);
+
+  static native int fcntl(int descriptor, int command, long[] lock);
+
+  static native int fcntl(int descriptor, int command, int value);
+
+  static native int inotify_add_watch(int descriptor, byte[] path, int mask);
+
+  static native int inotify_init1(int flags);
+
+  static native int inotify_rm_watch(int descriptor, int watch);
+
+  static native int poll(int[] descriptorAndEvents, long count, int millis);
+
+  static native long read(int descriptor, ByteBuffer direct, long count);
+
+  static native int statvfs(byte[] path, long[] fields);
+
+  private static native String strerror(int number);
+
+  private static native int utimensat(int directory, byte[] path, long[] times, int flags);
+
+  private static native int open(byte[] path, int flags);
+
+  static int open(Path path, int flags) throws IOException {
+    return check(open(name(path), flags), path);
+  }
+
+  static void setModified(Path path, Instant time) throws IOException {
+    long[] times = {time.getEpochSecond(), time.getNano(), time.getEpochSecond(), time.getNano()};
+    check(utimensat(WORKING_DIRECTORY, name(path), times, 0), path);
+  }
+
+  /** The encoding in which Java names files. */
+  static Charset encoding() {
+    return Charset.forName(System.getProperty("native.encoding"));
+  }
+
+  static byte[] name(Path path) {
+    return (path + "\0").getBytes(encoding());
+  }
+
+  /** A path by which Java can use what a descriptor refers to. */
+  static Path pathOf(int descriptor) {
+    return Path.of("/proc/self/fd/" + descriptor);
+  }
+
+  /** Whether the call that has just returned this result failed with this error. */
+  static boolean failedWith(long result, int error) {
+    return result < 0 && Native.getLastError() == error;
+  }
+
+  /** Returns the result of the last call, or throws its error. */
+  static int check(int result, Path path) throws IOException {
+    if (result >= 0) {
+      return result;
+    }
+    int error = Native.getLastError();
+    throw switch (error) {
+      case ENOENT, ENOTDIR, ELOOP -> new NoSuchFileException(path.toString());
+      case EACCES -> new AccessDeniedException(path.toString());
+      default -> new FileSystemException(path.toString(), null, strerror(error));
+    };
+  }
+}

@@ -1,0 +1,103 @@
+package dev.marmot.directory;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Reaches paths that are too long for one system call. An application creates them by relative
+ * names, and a path that fits on one server can be too long below another directory. Thread-safe.
+ */
+final class LongPaths {
+  private static final int PATH_MAX = 4096;
+
+  /** Leaves room for the prefix that names a descriptor, and for a sibling with any name. */
+  private static final int STEP_BYTES = PATH_MAX - 300;
+
+  private static final int MAX_ANCHORS = 32;
+
+  /** Open ancestors of the paths that this thread has used last, the oldest first. */
+  private static final ThreadLocal<Map<Path, Integer>> ANCHORS =
+      ThreadLocal.withInitial(LinkedHashMap::new);
+
+  private LongPaths() {}
+
+  static int bytes(String path) {
+    return path.getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  static boolean fits(Path path) {
+    return bytes(path.toString()) < PATH_MAX;
+  }
+
+  /** An absolute path in a form that Linux accepts. Use the result at once, and do not keep it. */
+  static Path usable(Path path) throws IOException {
+    if (fits(path)) {
+      return path;
+    }
+    Path base = Objects.requireNonNull(path.getRoot());
+    int from = 0;
+    int length = 0;
+    for (int i = 0; i < path.getNameCount(); i++) {
+      int added = bytes(path.getName(i).toString()) + 1;
+      if (length > 0 && length + added > STEP_BYTES) {
+        base = anchor(path.subpath(0, i), base.resolve(path.subpath(from, i)));
+        from = i;
+        length = 0;
+      }
+      length += added;
+    }
+    return base.resolve(path.subpath(from, path.getNameCount()));
+  }
+
+  /** Opens an ancestor again, since it may have been renamed, but under its former descriptor. */
+  private static Path anchor(Path ancestor, Path place) throws IOException {
+    Map<Path, Integer> anchors = ANCHORS.get();
+    int opened = Libc.open(place, Libc.PATH_ONLY);
+    int kept = Objects.requireNonNullElse(anchors.remove(ancestor), opened);
+    anchors.put(ancestor, kept);
+    if (kept != opened) {
+      try {
+        Libc.check(Libc.dup2(opened, kept), place);
+      } finally {
+        Libc.close(opened);
+      }
+    } else if (anchors.size() > MAX_ANCHORS) {
+      Iterator<Integer> oldest = anchors.values().iterator();
+      Libc.close(oldest.next());
+      oldest.remove();
+    }
+    return Libc.pathOf(kept);
+  }
+
+  /** The entries of a directory, below the path as it is given. */
+  static List<Path> list(Path directory) throws IOException {
+    List<Path> children = new ArrayList<>();
+    try (DirectoryStream<Path> names = Files.newDirectoryStream(usable(directory))) {
+      names.forEach(name -> children.add(directory.resolve(name.getFileName())));
+    } catch (DirectoryIteratorException e) {
+      throw e.getCause();
+    }
+    return children;
+  }
+
+  /** Deletes a path with everything below it, if it exists. Follows no link. */
+  static void delete(Path path) throws IOException {
+    if (Files.isDirectory(usable(path), LinkOption.NOFOLLOW_LINKS)) {
+      for (Path child : list(path)) {
+        delete(child);
+      }
+    }
+    Files.deleteIfExists(usable(path));
+  }
+}
