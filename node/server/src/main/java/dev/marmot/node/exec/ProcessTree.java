@@ -68,7 +68,7 @@ final class ProcessTree implements ProcessSet {
   /** Also loads JNA, which would make the first pause slow. */
   private static boolean canSignal(Process process) {
     try {
-      return Libc.kill(process.pid(), 0);
+      return Unix.kill(process.pid(), 0);
     } catch (LinkageError e) {
       log.atWarn()
           .setCause(e)
@@ -130,7 +130,7 @@ final class ProcessTree implements ProcessSet {
     List<Long> running = new ArrayList<>(pids);
     running.removeIf(ProcessTable::standsStill);
     announce.accept(running);
-    running.removeIf(pid -> !Libc.kill(pid, Libc.SIGSTOP));
+    running.removeIf(pid -> !Unix.kill(pid, Unix.SIGSTOP));
     running.forEach(stopped::push);
     for (long pid : running) {
       while (!ProcessTable.standsStill(pid) && System.nanoTime() - deadlineNanos < 0) {
@@ -141,7 +141,7 @@ final class ProcessTree implements ProcessSet {
 
   @Override
   public void resume() {
-    stopped.forEach(pid -> Libc.kill(pid, Libc.SIGCONT));
+    stopped.forEach(pid -> Unix.kill(pid, Unix.SIGCONT));
     stopped.clear();
   }
 

@@ -36,12 +36,12 @@ final class Subreaper {
 
   /** Becomes the command, as a subreaper. */
   public static void main(String[] command) throws IOException {
-    boolean adopts = Libc.becomeSubreaper(); // first, because loading JNA opens files
+    boolean adopts = Unix.becomeSubreaper(); // first, because loading JNA opens files
     Stream.of(Objects.requireNonNull(new File("/proc/self/fd").list()))
         .map(Integer::valueOf)
         .filter(descriptor -> descriptor > 2)
-        .forEach(Libc::closeOnExec);
-    if (!adopts || !Libc.exec(command)) {
+        .forEach(Unix::closeOnExec);
+    if (!adopts || !Unix.exec(command)) {
       throw new IOException("cannot start a subreaper: error " + Native.getLastError());
     }
   }

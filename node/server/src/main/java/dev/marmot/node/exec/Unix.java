@@ -7,7 +7,7 @@ import com.sun.jna.NativeLong;
  * The system calls that Java lacks. Each returns whether it succeeded, and throws {@link
  * LinkageError} if JNA cannot load its library. Stateless.
  */
-final class Libc {
+final class Unix {
   static final int SIGCONT = 18;
   static final int SIGSTOP = 19;
 
@@ -16,7 +16,7 @@ final class Libc {
   private static final int FD_CLOEXEC = 1;
   private static final NativeLibrary C = NativeLibrary.getProcess();
 
-  private Libc() {}
+  private Unix() {}
 
   static boolean kill(long pid, int signal) {
     return call("kill", (int) pid, signal);
