@@ -17,6 +17,7 @@ from .node import wait
 PAGE = ROOT / "docs/operations/setup.md"
 HOSTS = ("alpha", "beta", "gamma", "delta")
 USER = 4711
+STATUS_ATTEMPTS = 20
 STATE = "home/shop/.local/state/marmot"
 SECTIONS = {"database": "share-a-database", "directory": "fail-over-a-directory"}
 
@@ -131,7 +132,10 @@ def found(servers: list[Server], mode: str, third: str = "") -> str:
         shows(join, server.printed())
     beta.await_tolerance(1)
     status, = section("check-the-cluster")
-    shows(status, beta.do(status.commands))
+    # The leaders spread soon after a join, and a node is not ready while one of its logs changes leader.
+    outputs = (beta.do(status.commands) for _ in range(STATUS_ATTEMPTS - 1))
+    if all(missing_lines(status.shown, output) for output in outputs):
+        shows(status, beta.do(status.commands))
     return line
 
 

@@ -121,7 +121,7 @@ CHECKS = (
           [Run(CI, 45, "bootstrap overrun"), Run(CAMPAIGNS, 900)]),
     Check("upgrade", "upgrades from the earlier releases, which it builds from the Git history",
           NEEDS_HISTORY + harness("upgrading.main"), [*CLUSTER, program("zstd")],
-          [Run(CI, 210, "0d202c14 all primary directory"), Run(EXTENDED, 150, "0d202c14 long-names"),
+          [Run(CI, 150, "0d202c14 all directory"), Run(EXTENDED, 210, "0d202c14 primary long-names"),
            Run(EXTENDED, 150, "1ab7b357"), Run(EXTENDED, 240, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("setup", "init and join from the manual, as an ordinary user of the archive on four servers",
           harness("setting_up"), [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3")],

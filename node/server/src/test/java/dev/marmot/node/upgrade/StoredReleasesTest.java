@@ -79,7 +79,7 @@ final class StoredReleasesTest {
     assertThat(status(node).getClusterFormat()).isEqualTo(5);
     assertThat(status(node).getMembersList())
         .extracting(MemberStatus::getSupportedFormat)
-        .containsExactly(4, 4, 4);
+        .containsExactly(5, 5, 5);
     // Node 1 wrote it with the old release, and it loses only now, to a commit that was unsent.
     assertThat(conflicts(node).getConflictsList())
         .filteredOn(entry -> shows(entry, "Bob"))
