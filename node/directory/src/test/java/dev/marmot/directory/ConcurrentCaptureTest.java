@@ -36,7 +36,6 @@ final class ConcurrentCaptureTest {
           "WITH i(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM i WHERE i < 200)"
               + " INSERT INTO account SELECT i, 0, randomblob(3000) FROM i");
       sqlite.close(database);
-      cluster.logs.compacts = false; // else the standby never gets to rest at a cut
       cluster.startWith(primary);
       sqlite.startLoad(database, commitsPerConnection, setUp);
       Set<Integer> seen = new HashSet<>();

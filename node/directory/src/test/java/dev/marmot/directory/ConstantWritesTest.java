@@ -60,7 +60,6 @@ final class ConstantWritesTest {
         BusyApplication application = new BusyApplication(seed, folder)) {
       cluster.leftOut = leftOut;
       cluster.pause = application::pause;
-      cluster.logs.compacts = false; // so that the standby passes through each cut
       cluster.startWith(cluster.node(1));
       for (int id = 1; id <= 2; id++) {
         TestCluster.Node primary = cluster.node(id);

@@ -29,9 +29,6 @@ final class MemoryLogs implements OrderedLogs {
         Stream.<List<ByteString>>generate(ArrayList::new).limit(SHARDS + 1).toList();
     final List<Proposal> proposals = new ArrayList<>();
 
-    /** Whether a copy drops an entry as soon as its node has no need of it. */
-    boolean compacts = true;
-
     /** Commits a proposal. With faults it may be lost, repeated later, or lose its answer. */
     void decide(int which, Random chance, boolean faults) {
       Proposal proposal = proposals.remove(which);
@@ -126,7 +123,7 @@ final class MemoryLogs implements OrderedLogs {
 
   @Override
   public void raiseFloor(LogId log, Floor floor) {
-    if (shared.compacts && floor.index() > floor(log).index()) {
+    if (floor.index() > floor(log).index()) {
       floors[log.number()] = floor;
     }
   }

@@ -47,7 +47,6 @@ final class StandbyReadersTest extends TwoNodes {
       }
       reader.close(copy);
       application.run(copy, "COMMIT");
-      cluster.logs.compacts = false; // node 1 would drop a cut before its author has read it
       cluster.settle(two);
       assertThat(reader.run(one.root.resolve("app.db"), STATE)).isEqualTo("50 rows of 2" + next);
       assertThat(two.setAside()).isEmpty();

@@ -222,11 +222,12 @@ final class TestCluster implements AutoCloseable {
       logs.decide(0, chance, false);
     }
     pass(110);
-    for (Node node : nodes) {
-      if (node.isUp()) {
-        IntStream.rangeClosed(0, MemoryLogs.SHARDS).forEach(node::catchUp);
-        var unused = node.replica().step();
-      }
+    List<Node> running = nodes.stream().filter(Node::isUp).toList();
+    // All copies get the entries first. A node may compact them in its step, which would put
+    // even their author behind the logs and depose it.
+    running.forEach(node -> IntStream.rangeClosed(0, MemoryLogs.SHARDS).forEach(node::catchUp));
+    for (Node node : running) {
+      var unused = node.replica().step();
     }
   }
 
