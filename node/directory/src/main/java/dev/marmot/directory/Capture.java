@@ -219,12 +219,12 @@ final class Capture {
   }
 
   private void read(String path, CutWriter cut) throws IOException {
-    boolean wasDatabase = manifest.is(path, FileEntry.Kind.DATABASE);
+    Optional<Manifest.Item> known = manifest.find(path);
     boolean lock = attempt.awaited && attempt.unpaused.contains(path) && age() > LOCK_AFTER_MILLIS;
     long before = cut.pieces().bytes();
     invalid.add(path);
     try {
-      if (reader.read(path, cut, Optional.ofNullable(rereads.get(path)), lock)) {
+      if (reader.read(path, known, cut, Optional.ofNullable(rereads.get(path)), lock)) {
         rereads.remove(path);
         invalid.remove(path);
         // For a mapped file, a difference stands for the event.
@@ -235,14 +235,18 @@ final class Capture {
     } catch (BusyDatabaseException e) {
       attempt.busy = Optional.of(path);
     }
-    Optional<FileEntry.Kind> kind = manifest.find(path).map(Manifest.Item::kind);
-    boolean switched = wasDatabase != kind.equals(Optional.of(FileEntry.Kind.DATABASE));
+    Optional<Manifest.Item> now = cut.pieces().bytes() == before ? known : manifest.find(path);
+    boolean switched = isDatabase(known) != isDatabase(now);
     for (String suffix : DatabaseFiles.SUFFIXES) {
       // Whether these replicate as files of their own depends on this path.
-      if (switched || (kind.isEmpty() && manifest.find(path + suffix).isPresent())) {
+      if (switched || (now.isEmpty() && manifest.find(path + suffix).isPresent())) {
         due.add(path + suffix);
       }
     }
+  }
+
+  private static boolean isDatabase(Optional<Manifest.Item> item) {
+    return item.isPresent() && item.get().kind() == FileEntry.Kind.DATABASE;
   }
 
   /** Returns the paths that have changed since the last call; they are due. */

@@ -36,7 +36,7 @@ final class FileTree {
   private static final int NAME_MAX = 255;
 
   /** From this depth on, it is faster to have Linux check all ancestors at once. */
-  private static final int DEEP = 32;
+  private static final int DEEP = 3;
 
   private final Path root;
   private final Exclusions excluded;
@@ -135,7 +135,8 @@ final class FileTree {
 
   /** Empty if it does not exist, or one of its ancestors is no directory. */
   Optional<FileStat> stat(String path) throws IOException {
-    return isReachable(path) ? lstat(path) : Optional.empty();
+    Optional<FileStat> found = path.equals(TOP) || isSafe(path) ? lstat(path) : Optional.empty();
+    return found.isPresent() && isReachable(path) ? found : Optional.empty();
   }
 
   private Optional<FileStat> lstat(String path) throws IOException {
@@ -163,8 +164,10 @@ final class FileTree {
     while (!LongPaths.fits(root.resolve(checked))) {
       checked = parent(checked);
     }
-    boolean reachable = checked.equals(TOP) || hasNoLink(root.resolve(checked));
-    for (int end = path.indexOf('/', checked.length());
+    int from =
+        checked.equals(TOP) || !isRealDirectory(root.resolve(checked)) ? 0 : checked.length() + 1;
+    boolean reachable = true;
+    for (int end = path.indexOf('/', from);
         reachable && end >= 0;
         end = path.indexOf('/', end + 1)) {
       reachable =
@@ -175,15 +178,16 @@ final class FileTree {
     return reachable;
   }
 
-  private static boolean hasNoLink(Path place) throws IOException {
+  /** Only true is a proof: a refusal may lie behind a link, and a file system may ignore case. */
+  private static boolean isRealDirectory(Path place) throws IOException {
     try {
-      int descriptor = Libc.open(place, Libc.PATH_ONLY);
+      int descriptor = Libc.open(place, Libc.PATH_ONLY | Libc.DIRECTORY);
       try {
         return Files.readSymbolicLink(Libc.pathOf(descriptor)).equals(place);
       } finally {
         Libc.close(descriptor);
       }
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException | AccessDeniedException e) {
       return false;
     }
   }

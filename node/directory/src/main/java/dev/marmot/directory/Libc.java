@@ -18,6 +18,7 @@ final class Libc {
   static final int NON_BLOCKING = 04000;
   static final int PATH_ONLY = 010000000;
   static final int NO_FOLLOW = Platform.isARM() ? 0100000 : 0400000;
+  static final int DIRECTORY = Platform.isARM() ? 040000 : 0200000;
   static final int EAGAIN = 11;
   static final int ENOSPC = 28;
   private static final int ENOENT = 2;

@@ -91,7 +91,10 @@ final class LongPaths {
     return children;
   }
 
-  /** Deletes a path with everything below it, if it exists. Follows no link. */
+  /**
+   * Deletes a tree of the application, which may be too deep for {@link Files#walk}. Follows no
+   * link.
+   */
   static void delete(Path path) throws IOException {
     if (Files.isDirectory(usable(path), LinkOption.NOFOLLOW_LINKS)) {
       for (Path child : list(path)) {

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import dev.marmot.proto.v1.FileEntry;
 import dev.marmot.proto.v1.FileOwner;
+import dev.marmot.raft.file.FileTrees;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
@@ -61,7 +62,7 @@ final class Owners {
     try {
       return trial.on(Files.createFile(folder.resolve("trial")));
     } finally {
-      LongPaths.delete(folder);
+      FileTrees.delete(folder);
     }
   }
 

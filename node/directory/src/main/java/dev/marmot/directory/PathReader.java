@@ -97,14 +97,19 @@ final class PathReader {
   /**
    * Returns false if the path must be read again before the cut is complete.
    *
+   * @param known what the manifest has at the path
    * @param run is told of differences that no event or stamp has shown; all blocks are then read
    * @param lock whether a database is read under a reader's lock
    */
-  boolean read(String path, CutWriter cut, Optional<Verification> run, boolean lock)
+  boolean read(
+      String path,
+      Optional<Manifest.Item> known,
+      CutWriter cut,
+      Optional<Verification> run,
+      boolean lock)
       throws IOException {
     try {
       Optional<FileStat> stat = stat(path);
-      Optional<Manifest.Item> known = manifest.find(path);
       if (stat.isEmpty()) {
         forget(path);
         growing.forget(path);
@@ -117,9 +122,9 @@ final class PathReader {
       }
       String parent = FileTree.parent(path);
       if (known.isEmpty() && !parent.isEmpty() && !manifest.is(parent, FileEntry.Kind.DIRECTORY)) {
-        return read(parent, cut, Optional.empty(), false)
+        return read(parent, manifest.find(parent), cut, Optional.empty(), false)
             && manifest.is(parent, FileEntry.Kind.DIRECTORY)
-            && read(path, cut, run, lock);
+            && read(path, known, cut, run, lock);
       }
       return new Visit(path, stat.get(), known, cut, run).read(lock);
     } catch (AccessDeniedException e) {

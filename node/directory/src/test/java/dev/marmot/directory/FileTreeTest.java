@@ -1,0 +1,33 @@
+package dev.marmot.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class FileTreeTest {
+  @TempDir private Path folder;
+
+  @ParameterizedTest
+  @ValueSource(strings = {".", "a", "a/b/c"})
+  void pathBelowALinkOrAFile_doesNotExistAtAnyDepth(String above) throws IOException {
+    TwoNodes.shell(
+        Files.createDirectories(folder.resolve(above)),
+        "mkdir -p real/d; touch file real/d/f; ln -s real link; ln -s loop loop");
+    FileTree tree = new FileTree(folder, new Exclusions(List.of()));
+    String prefix = above.equals(".") ? "" : above + "/";
+    assertThat(tree.stat(prefix + "real/d/f")).isPresent();
+    for (String path :
+        List.of("link/d", "link/d/f", "loop/d", "loop/d/f", "file/d", "file/d/f", "real/../file")) {
+      assertThat(tree.stat(prefix + path)).as(path).isEmpty();
+      assertThatThrownBy(() -> tree.resolve(prefix + path)).isInstanceOf(NoSuchFileException.class);
+    }
+  }
+}
