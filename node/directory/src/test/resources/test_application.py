@@ -11,10 +11,12 @@ import mmap
 import os
 import random
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
 TABLES = """CREATE TABLE IF NOT EXISTS account(id INTEGER PRIMARY KEY, n, step, pad);
@@ -250,7 +252,14 @@ def write(jobs, progress):
                 job.write(step)
                 acknowledged[number] = step
     print("started", flush=True)
+    threading.Thread(target=die_with_the_test, daemon=True).start()
     os.wait()
+
+
+def die_with_the_test():
+    """The jobs have a session of their own, so they would outlive a test that is interrupted."""
+    os.read(sys.stdin.fileno(), 1)
+    os.killpg(0, signal.SIGKILL)
 
 
 def check(jobs):
