@@ -36,6 +36,13 @@ record SystemdUnit(
   private static final int FIRST_OPEN_PORT = 1024;
   private static final int HANDOVER_SECONDS = 25;
 
+  /**
+   * Lets the application change its user, and Marmot then signal it and find its mapped files.
+   * Repeated lines add up.
+   */
+  private static final String OTHER_USERS =
+      "CapabilityBoundingSet=CAP_KILL CAP_SETGID CAP_SETUID CAP_SYS_PTRACE";
+
   /** The line by which a unit is known to run the node of this directory. */
   static String signature(StateDirectory state) {
     return variable(Settings.variable(StateDirectory.OPTION), state.path().toString());
@@ -55,6 +62,9 @@ record SystemdUnit(
     own.add("ExecStart=" + quoted(launcher.toString()) + " run");
     if (user.isPresent()) {
       own.add("EnvironmentFile=-/etc/marmot/environment");
+      if (user.get().equals("root") && options.containsKey(ExecConfig.OPTION)) {
+        own.add(OTHER_USERS);
+      }
       String proxy = options.get("proxy");
       if (proxy != null && Address.parse(proxy.strip()).port() < FIRST_OPEN_PORT) {
         own.add("AmbientCapabilities=CAP_NET_BIND_SERVICE");

@@ -370,6 +370,19 @@ class SetupTest {
   }
 
   @Test
+  void unit_allowsChangingTheUserOnlyToAnApplicationOfRoot() throws IOException {
+    String line = "\nCapabilityBoundingSet=CAP_KILL CAP_SETGID CAP_SETUID";
+    StateDirectory state = new StateDirectory(directory);
+    SystemdUnit root =
+        new SystemdUnit(Path.of("/m"), state, Optional.of("root"), directory, Map.of());
+    SystemdUnit shop =
+        new SystemdUnit(Path.of("/m"), state, Optional.of("shop"), directory, Map.of());
+    assertThat(root.text(Map.of("exec", "nginx"))).contains(line);
+    assertThat(root.text(Map.of())).doesNotContain(line);
+    assertThat(shop.text(Map.of("exec", "nginx"))).doesNotContain(line);
+  }
+
+  @Test
   void download_showsABar() {
     assertThat(
             StartProgress.line(

@@ -68,7 +68,7 @@ public final class ApplicationPort implements AutoCloseable {
     return obstacle.map(
         why ->
             why
-                + ", so this node cannot run the application; stop and disable that program, or change --proxy-to");
+                + ", so this node cannot run the application; stop and disable that program, and start it from --exec if it is the application's web server; or change --proxy-to");
   }
 
   /** Looks before a start, when any listener is a foreign one. */
