@@ -366,11 +366,21 @@
                     <exclude>META-INF/proguard/**</exclude>
                     <exclude>**/package-info.class</exclude>
                     <!-- Packages that no class in use refers to. -->
+                    <exclude>ch/qos/logback/classic/tyler/*</exclude>
+                    <exclude>ch/qos/logback/core/testUtil/*</exclude>
                     <exclude>com/dynatrace/hash4j/consistent/*</exclude>
+                    <exclude>com/dynatrace/hash4j/random/*</exclude>
+                    <exclude>com/exceptionfactory/jagged/framework/armor/*</exclude>
                     <exclude>com/fasterxml/jackson/core/filter/*</exclude>
                     <exclude>com/google/common/escape/*</exclude>
+                    <exclude>io/micrometer/common/annotation/*</exclude>
                     <exclude>io/micrometer/core/aop/*</exclude>
                     <exclude>io/micrometer/core/instrument/dropwizard/*</exclude>
+                    <exclude>io/micrometer/core/instrument/observation/*</exclude>
+                    <exclude>io/micrometer/observation/aop/*</exclude>
+                    <exclude>io/micrometer/observation/transport/*</exclude>
+                    <exclude>io/micrometer/registry/otlp/**/api/baggage/**</exclude>
+                    <exclude>io/netty/buffer/search/*</exclude>
                     <exclude>io/netty/channel/local/*</exclude>
                     <exclude>io/netty/channel/oio/*</exclude>
                     <exclude>io/netty/channel/socket/oio/*</exclude>
@@ -380,14 +390,20 @@
                     <exclude>io/netty/handler/ipfilter/*</exclude>
                     <exclude>io/netty/handler/pcap/*</exclude>
                     <exclude>io/prometheus/metrics/core/metrics/*</exclude>
+                    <exclude>io/smallrye/common/cpu/*</exclude>
                     <exclude>io/smallrye/common/expression/*</exclude>
                     <exclude>io/smallrye/common/function/*</exclude>
                     <exclude>io/smallrye/common/net/*</exclude>
+                    <exclude>io/smallrye/common/ref/*</exclude>
                     <exclude>org/wildfly/common/archive/*</exclude>
                     <exclude>org/wildfly/common/context/*</exclude>
+                    <exclude>org/wildfly/common/flags/*</exclude>
                     <exclude>org/wildfly/common/function/*</exclude>
+                    <exclude>org/wildfly/common/net/*</exclude>
                     <exclude>org/wildfly/common/ref/*</exclude>
                     <exclude>org/wildfly/common/rpc/*</exclude>
+                    <exclude>org/wildfly/common/selector/*</exclude>
+                    <exclude>org/wildfly/common/xml/*</exclude>
                     <!-- Classes that none in use refers to. -->
                     <exclude>com/google/api/HttpBody*</exclude>
                     <exclude>com/google/common/base/CaseFormat*</exclude>
@@ -402,6 +418,7 @@
                     <exclude>com/google/common/io/TempFileCreator*</exclude>
                     <exclude>com/google/common/math/*Stats*</exclude>
                     <exclude>com/google/common/math/BigIntegerMath*</exclude>
+                    <exclude>com/google/common/math/LinearTransformation*</exclude>
                     <exclude>com/google/common/primitives/Doubles*</exclude>
                     <exclude>com/google/common/primitives/Floats*</exclude>
                     <exclude>com/google/common/util/concurrent/*RateLimiter*</exclude>
@@ -426,6 +443,7 @@
                     <exclude>com/google/protobuf/Type$*</exclude>
                     <exclude>com/google/protobuf/Type.class</exclude>
                     <exclude>com/google/protobuf/Value*</exclude>
+                    <exclude>dev/marmot/shaded/ratis/proto/ExperimentsProtos*</exclude>
                     <exclude>io/grpc/InternalChannelz*</exclude>
                     <exclude>io/grpc/LoadBalancer*</exclude>
                     <exclude>io/grpc/Tls*Credentials*</exclude>
@@ -437,11 +455,16 @@
                     <exclude>io/nats/client/support/JwtUtils*</exclude>
                     <exclude>io/netty/channel/ManualIoEventLoop*</exclude>
                     <exclude>io/netty/handler/codec/compression/*Decompressor*</exclude>
+                    <exclude>io/netty/handler/codec/compression/Lz*</exclude>
                     <exclude>io/netty/handler/codec/http/ReadOnly*</exclude>
+                    <exclude>io/netty/handler/codec/http/websocketx/WebSocket??????Protocol*</exclude>
                     <exclude>io/netty/handler/codec/http2/AbstractHttp2StreamChannel*</exclude>
                     <exclude>io/netty/handler/codec/http2/Http2FrameCodec*</exclude>
                     <exclude>io/netty/handler/codec/http2/Http2Multiplex*</exclude>
+                    <exclude>io/netty/handler/codec/http2/Http2StreamChannel*</exclude>
                     <exclude>io/netty/handler/codec/http2/HttpConversionUtil*</exclude>
+                    <exclude>io/netty/handler/codec/http2/InboundHttp*</exclude>
+                    <exclude>io/netty/handler/codec/socksx/v5/*RequestDecoder*</exclude>
                     <exclude>io/netty/handler/ssl/util/*SelfSigned*</exclude>
                     <exclude>io/netty/handler/traffic/GlobalChannel*</exclude>
                     <exclude>io/netty/util/NetUtilSubstitutions*</exclude>
@@ -452,6 +475,7 @@
                     <exclude>io/netty/util/concurrent/UnorderedThreadPool*</exclude>
                     <exclude>io/vertx/core/parsetools/impl/JsonParserImpl*</exclude>
                     <exclude>org/HdrHistogram/HistogramLog*</exclude>
+                    <exclude>org/HdrHistogram/SingleWriter*</exclude>
                     <exclude>org/snakeyaml/engine/v2/emitter/*</exclude>
                     <exclude>org/snakeyaml/engine/v2/representer/*</exclude>
                     <exclude>org/snakeyaml/engine/v2/serializer/Serializer*</exclude>
