@@ -57,7 +57,7 @@ php_admin_value[session.save_path] = /run
 class DokuWiki(Recipe):
     """Each write saves a page and uploads a file. There is no database."""
 
-    name, options, rests = "dokuwiki", (), False
+    name, options = "dokuwiki", ()
     php_fpm = ""
 
     def install(self, packages: Path) -> None:
