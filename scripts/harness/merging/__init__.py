@@ -6,4 +6,5 @@ counters   one counter, and transfers between accounts
 parents    children beside deletes of their parents, and tags that several nodes create
 passwords  Django changes passwords while users log in elsewhere (run_django.py)
 memory     before-images during a long partition
+restarts   own columns of shared rows through restarts, kills, power cuts and snapshots (own_column.py)
 """

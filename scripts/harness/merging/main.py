@@ -1,5 +1,6 @@
 """The command scripts/check merging."""
 import argparse
+import random
 import sqlite3
 import sys
 import time
@@ -8,12 +9,12 @@ from typing import Callable
 
 from .. import command, network
 from ..migrating.single_writer import print_problems
-from . import bulk, counters, memory, parents, passwords
+from . import bulk, counters, memory, parents, passwords, restarts
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents,
-    "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk}
+    "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk, "restarts": restarts.restarts}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -41,13 +42,18 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
+  restarts   each node updates its own column of shared rows through restarts, kills, power cuts and
+             returns by snapshot, without partitions; no update is lost (needs a C compiler)
 
 Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
-    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but restarts)")
     parser.add_argument("--kills", action="store_true",
                         help="also kill Marmot; an update may then overwrite other columns, which is logged")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
+    parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")
+    parser.add_argument("--seed", type=int, default=random.randrange(1_000_000),
+                        help="restarts: decides the faults and their nodes (a random one)")
     return parser
 
 
@@ -55,7 +61,10 @@ def main() -> None:
     """scripts/check merging."""
     parser = options()
     chosen = parser.parse_intermixed_args()
-    names = command.scenarios(parser, chosen.names, SCENARIOS, chosen.dir)
+    if chosen.faults < 1:
+        parser.error(f"--faults: must be at least 1 (got {chosen.faults})")
+    usual = [name for name in SCENARIOS if name != "restarts"]
+    names = command.scenarios(parser, chosen.names or usual, SCENARIOS, chosen.dir)
     with command.folder(chosen.dir, "check") as home:
         if "django" in names:
             passwords.python()  # installs it while there is a network
