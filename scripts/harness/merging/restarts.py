@@ -1,12 +1,11 @@
 """No restart, kill, power cut or snapshot reverts an update that conflicts with nothing."""
-import json
 import random
 import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, Callable, Iterator
+from typing import Callable, Iterator
 
 from .. import power
 from ..node import Node, wait
@@ -15,8 +14,9 @@ from . import own_column
 from .own_column import ROWS
 from .trial import SETTLE_LIMIT, Outcome, Trial
 
-SCHEMA = ("CREATE TABLE shared(id INTEGER PRIMARY KEY, c1 INT, c2 INT, c3 INT);"
-          f"INSERT INTO shared VALUES {','.join(f'({row}, 0, 0, 0)' for row in range(ROWS))};")
+# The padding travels with each update, so that the Raft logs soon fill a segment that they can delete.
+SCHEMA = "CREATE TABLE shared(id INTEGER PRIMARY KEY, c1 INT, c2 INT, c3 INT, padding BLOB);" + "".join(
+    f"INSERT INTO shared VALUES({row}, 0, 0, 0, x'{random.Random(row).randbytes(1200).hex()}');" for row in range(ROWS))
 SNAPSHOT = "return by snapshot"
 INSTALLED = "snapshot installed"  # in a node's log
 
@@ -60,9 +60,13 @@ class Application(Program):
                 for number in range(max(1, last - ROWS + 1), last + 1) if stored.get(number % ROWS) != number]
 
 
-def order_log(node: Node) -> dict[str, Any]:
-    """The state of the node's copy."""
-    return dict(json.loads(node.ask("/api/v1/shards", 30))["order"])
+def segments(nodes: list[Node]) -> dict[str, list[int]]:
+    """By Raft log, the first index of each segment file that one of these nodes has."""
+    starts: dict[str, list[int]] = {}
+    for node in nodes:
+        for file in Path(node.raft).glob("**/current/log_*"):
+            starts.setdefault(file.parts[-3], []).append(int(file.name.rpartition("_")[2].partition("-")[0]))
+    return starts
 
 
 class Faults:
@@ -113,9 +117,9 @@ class Faults:
         others = [node for node in self.trial.nodes if node is not lagging]
         installs = lagging.said().count(INSTALLED)
         wait(lambda: others[0].barrier(10), "the other nodes to go on")
-        needed = int(order_log(others[0])["committed"]) + 1
-        wait(lambda: all(int(order_log(node).get("floor", 0)) > needed for node in others),
-             "the order log to be compacted", SETTLE_LIMIT, 0.5)
+        needed = segments(others)
+        wait(lambda: any(min(starts) > max(needed.get(log, starts)) for log, starts in segments(others).items()),
+             "a Raft log to be compacted", SETTLE_LIMIT, 0.2)
         outage(also)
         self.bring_back([lagging, *also])
         wait(lambda: lagging.said().count(INSTALLED) > installs, f"{lagging.name} to install a snapshot", 60, 0.2)
