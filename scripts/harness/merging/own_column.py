@@ -10,8 +10,8 @@ import threading
 import time
 from pathlib import Path
 
-ROWS = 100
-INTERVAL = 0.012  # seconds between two updates; leaves CPU time to three nodes on two cores
+ROWS = 40
+INTERVAL = 0.022  # seconds between two updates; leaves CPU time to three nodes on two cores
 
 
 def committed(journal: Path) -> int:

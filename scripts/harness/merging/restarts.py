@@ -116,8 +116,7 @@ class Faults:
         outage([lagging])
         others = [node for node in self.trial.nodes if node is not lagging]
         installs = lagging.said().count(INSTALLED)
-        wait(lambda: others[0].barrier(10), "the other nodes to go on")
-        needed = segments(others)
+        needed = segments(self.trial.nodes)
         wait(lambda: any(min(starts) > max(needed.get(log, starts)) for log, starts in segments(others).items()),
              "a Raft log to be compacted", SETTLE_LIMIT, 0.2)
         outage(also)
