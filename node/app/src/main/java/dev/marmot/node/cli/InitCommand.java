@@ -14,6 +14,7 @@ import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.FileVerdict;
 import dev.marmot.sqlite.doctor.Report;
+import dev.marmot.sqlite.schema.Frameworks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,6 +36,8 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     abbreviateSynopsis = true)
 final class InitCommand implements Callable<Integer> {
+  private static final String KEY_RESERVE = "1000";
+
   private final Environment environment;
 
   @Mixin private SetupOptions flags = new SetupOptions();
@@ -117,18 +120,34 @@ final class InitCommand implements Callable<Integer> {
       examineMissing(data, setup);
       return true;
     }
-    Report report = new Doctor(TablePatterns.of(excluded), true).examine(data);
-    FileVerdict verdict =
-        FileVerdict.of(
-            data.toString(),
-            report,
-            options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary"));
+    return examineDatabase(data, TablePatterns.of(excluded), options);
+  }
+
+  private boolean examineDatabase(
+      Path database, TablePatterns excluded, Map<String, String> options) {
+    Report report = new Doctor(excluded, true).examine(database);
+    Frameworks frameworks = Frameworks.of(database, report.replicated());
+    Optional<String> contention = WritersChoice.contention(frameworks);
+    boolean onePrimary = options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
+    FileVerdict verdict = FileVerdict.of(database.toString(), report, onePrimary);
+    if (!options.containsKey("writers") && !verdict.singleWriter() && contention.isPresent()) {
+      verdict = FileVerdict.of(database.toString(), report, true); // it must not advise all writers
+    }
     print(
         verdict.lines().stream()
             .map(line -> line.replaceFirst("^--verbose", "marmot doctor --verbose"))
             .toList());
-    if (!options.containsKey("writers") && (report.replicates() || force)) {
-      choose(WritersChoice.of(verdict, "the tables above", options), options);
+    if (!report.replicates() && !force) {
+      return false;
+    }
+    if (!options.containsKey("writers")) {
+      choose(WritersChoice.of(verdict, frameworks, "the tables above", options), options);
+    } else {
+      contention
+          .filter(why -> !onePrimary)
+          .ifPresent(
+              why -> print(List.of("warning: " + why + "; --writers primary prevents that")));
+      reserveKeys(frameworks.wideKeys(), options);
     }
     return report.replicates();
   }
@@ -162,6 +181,17 @@ final class InitCommand implements Callable<Integer> {
         List.of(
             "Using --writers %s, because %s. `marmot writers` changes that later."
                 .formatted(choice.writers(), choice.reason())));
+    reserveKeys(choice.wideKeys(), options);
+  }
+
+  /** Also with one primary, since the cluster can switch to all writers later. */
+  private void reserveKeys(Optional<String> framework, Map<String, String> options) {
+    if (framework.isPresent() && options.putIfAbsent("key-reserve", KEY_RESERVE) == null) {
+      print(
+          List.of(
+              "Using --key-reserve %s, because %s has 64-bit keys: bulk inserts keep their ids, and ids can exceed 2^31."
+                  .formatted(KEY_RESERVE, framework.get())));
+    }
   }
 
   private void print(List<String> lines) {

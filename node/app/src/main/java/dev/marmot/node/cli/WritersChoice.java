@@ -10,6 +10,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.FileVerdict;
 import dev.marmot.sqlite.doctor.Report;
+import dev.marmot.sqlite.schema.Frameworks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,9 +19,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The value of {@code --writers} that {@code init} chooses for a database. Immutable. */
-record WritersChoice(String writers, String reason) {
+/**
+ * The value of {@code --writers} that {@code init} chooses for a database. Immutable.
+ *
+ * @param wideKeys see {@link Frameworks#wideKeys}
+ */
+record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
   static final WritersChoice NO_TABLES = new WritersChoice("all", "there are no tables yet");
+
+  private WritersChoice(String writers, String reason) {
+    this(writers, reason, Optional.empty());
+  }
 
   /** Empty unless Marmot runs an application or is its proxy. */
   static Optional<WritersChoice> application(Map<String, String> options) {
@@ -37,13 +46,27 @@ record WritersChoice(String writers, String reason) {
   /**
    * @param tables how the reason names those that need one writer
    */
-  static WritersChoice of(FileVerdict verdict, String tables, Map<String, String> options) {
-    return verdict.singleWriter()
-        ? new WritersChoice("primary", "of " + tables)
-        : application(options)
-            .orElse(
-                new WritersChoice(
-                    "all", "no table numbers its own rows or keeps counts by triggers"));
+  static WritersChoice of(
+      FileVerdict verdict, Frameworks frameworks, String tables, Map<String, String> options) {
+    WritersChoice choice =
+        (verdict.singleWriter() ? Optional.of("of " + tables) : contention(frameworks))
+            .map(reason -> new WritersChoice("primary", reason))
+            .or(() -> application(options))
+            .orElseGet(
+                () ->
+                    new WritersChoice(
+                        "all", "no table numbers its own rows or keeps counts by triggers"));
+    return new WritersChoice(choice.writers, choice.reason, frameworks.wideKeys());
+  }
+
+  /** What several writers would do to queues and locks; empty if there are none. */
+  static Optional<String> contention(Frameworks frameworks) {
+    return Optional.of(frameworks.queuesAndLocks())
+        .filter(tables -> !tables.isEmpty())
+        .map(
+            tables ->
+                "two writing nodes could take the same job or lock in "
+                    + String.join(", ", tables));
   }
 
   /**
@@ -66,6 +89,7 @@ record WritersChoice(String writers, String reason) {
                 .examine(copy);
         return of(
             FileVerdict.of(database.toString(), report, false),
+            Frameworks.of(copy, report.replicated()),
             "the tables in the store, as `marmot doctor` explains",
             options);
       } finally {

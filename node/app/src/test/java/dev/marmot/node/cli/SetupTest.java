@@ -148,6 +148,38 @@ class SetupTest {
     assertThat(initMissing("a", flags)).containsEntry("writers", writers);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          solid_queue_jobs(a) | --force | primary |
+          shop_delayed_jobs(a) | --force | primary |
+          QRTZ_LOCKS(a) | --force | primary |
+          jobs(queue, payload, reserved_at) | --force | primary |
+          products(lock_version); ar_internal_metadata(a) | --force | primary | 1000
+          django_q_ormq(a); django_migrations(a) | --writers=all | all | 1000
+          delayed_jobs(a); t(a) | --exclude=delayed_jobs | all |
+          jobs(title); task(priority); users(locked_at) | --force | all |
+          schema_migrations(version varchar) | --force | all | 1000
+          schema_migrations(version uint64, dirty bool) | --force | all |
+          ar_internal_metadata(a) | --key-reserve=50 | all | 50
+          django_migrations(a); t(id integer PRIMARY KEY, up bigint REFERENCES t) | --force | all | 1000
+          django_migrations(a); t(id integer PRIMARY KEY, up integer REFERENCES t) | --force | all |
+          django_migrations(a); t(owner integer REFERENCES auth_user(id)) | --force | all | 1000
+          """)
+  void init_recognisesQueuesLocksAndWideKeys(
+      String tables, String flag, String writers, String reserve) throws Exception {
+    assertThat(init(database("CREATE TABLE " + tables.replace(";", "; CREATE TABLE")), flag))
+        .as("%s", output)
+        .isZero();
+    Map<String, String> options = InstalledNode.options(state("a"));
+    assertThat(options).containsEntry("writers", writers);
+    assertThat(options.get("key-reserve")).isEqualTo(reserve);
+    assertThat(output.toString().contains("the same job or lock"))
+        .isEqualTo(writers.equals("primary") || flag.equals("--writers=all"));
+  }
+
   private Map<String, String> initMissing(String server, String flags) {
     String line =
         "init --no-start --advertise=%s --db-path=%s %s"
