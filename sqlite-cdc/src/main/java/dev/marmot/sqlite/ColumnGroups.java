@@ -7,23 +7,28 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The columns of one table that merge together, and its counters. Indexes count the columns outside
- * the key. Immutable.
+ * the key. Thread-safe.
  *
- * @param groups every column that is no counter is in one of them
- * @param unique the columns on which UNIQUE indexes depend; they are in one group
- * @param hasUniqueIndexes also true if those have only key columns
+ * @param joined the groups of format 4, in which all unique columns form one
+ * @param separate the groups from format 5 on, in which an index ties no columns
+ * @param separates whether the cluster has that format
+ * @param indexes the columns on which each UNIQUE index depends
  */
 public record ColumnGroups(
-    List<List<Integer>> groups,
+    List<List<Integer>> joined,
+    List<List<Integer>> separate,
+    BooleanSupplier separates,
     List<Integer> counters,
-    Set<Integer> unique,
-    boolean hasUniqueIndexes) {
+    List<List<Integer>> indexes) {
   private static final Comparator<Edit.Former> BY_COLUMN =
       Comparator.comparingInt(Edit.Former::column);
 
@@ -35,16 +40,39 @@ public record ColumnGroups(
    */
   public record Rebased(List<SqliteValue> row, List<SqliteValue> seen) {}
 
+  /** Every column that is no counter is in one of them. */
+  private List<List<Integer>> groups() {
+    return separates.getAsBoolean() ? separate : joined;
+  }
+
+  /** The columns on which UNIQUE indexes depend. */
+  public Set<Integer> unique() {
+    return indexes.stream().flatMap(List::stream).collect(Collectors.toSet());
+  }
+
+  /** Unites the sets of columns that overlap, and leaves out empty ones. */
+  public static List<List<Integer>> unite(List<List<Integer>> ties) {
+    List<Set<Integer>> groups = new ArrayList<>();
+    for (List<Integer> tie : ties) {
+      Set<Integer> group = new TreeSet<>(tie);
+      List<Set<Integer>> overlapping =
+          groups.stream().filter(other -> !Collections.disjoint(other, group)).toList();
+      groups.removeAll(overlapping);
+      overlapping.forEach(group::addAll);
+      groups.add(group);
+    }
+    return groups.stream().filter(group -> !group.isEmpty()).map(List::copyOf).toList();
+  }
+
   /** The patch that leads from one row to the other. */
   public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
     List<Edit.Former> former = new ArrayList<>(2);
-    boolean claims = false;
+    List<List<Integer>> groups = groups();
     for (int i = 0; i < groups.size(); i++) {
       List<Integer> group = groups.get(i);
       if (differ(group, before, after)) {
         for (int column : group) {
           former.add(new Edit.Former(column, before.get(column), false));
-          claims |= unique.contains(column);
         }
       }
     }
@@ -54,7 +82,13 @@ public record ColumnGroups(
       }
     }
     former.sort(BY_COLUMN);
-    Edit.Kind unclaimed = hasUniqueIndexes ? Edit.Kind.PATCH_KEEPING_UNIQUE : Edit.Kind.PATCH;
+    boolean claims = false;
+    for (int i = 0; i < indexes.size(); i++) {
+      for (int j = 0; j < former.size(); j++) {
+        claims |= indexes.get(i).contains(former.get(j).column());
+      }
+    }
+    Edit.Kind unclaimed = indexes.isEmpty() ? Edit.Kind.PATCH : Edit.Kind.PATCH_KEEPING_UNIQUE;
     return new Edit(claims ? Edit.Kind.PATCH_SETTING_UNIQUE : unclaimed, former);
   }
 
@@ -106,8 +140,15 @@ public record ColumnGroups(
     return true;
   }
 
-  /** The groups that have one of these columns; a counter is a group of its own here. */
+  /**
+   * The most that can be undone with one of these columns; a counter is a group of its own here. It
+   * is the same in every format, because ordered rows depend on it.
+   */
   public List<List<Integer>> around(Collection<Integer> columns) {
+    return having(joined, columns);
+  }
+
+  private List<List<Integer>> having(List<List<Integer>> groups, Collection<Integer> columns) {
     return Stream.concat(groups.stream(), counters.stream().map(List::of))
         .filter(group -> !Collections.disjoint(group, columns))
         .toList();
@@ -116,19 +157,32 @@ public record ColumnGroups(
   /** A row in which the groups of these columns have the values of an earlier version. */
   public RowImage revert(RowImage row, RowImage earlier, Collection<Integer> columns) {
     List<SqliteValue> values = new ArrayList<>(row.values());
-    around(columns).forEach(group -> copy(group, RowPatches.valuesFor(earlier, row), values));
+    having(groups(), columns)
+        .forEach(group -> copy(group, RowPatches.valuesFor(earlier, row), values));
     return row.plain().with(values);
   }
 
-  /** A valid row with each group and counter of another version that leaves it valid. */
+  /**
+   * The columns in which two versions differ, in the parts that are undone together: those of a
+   * group, and those that make up one value of an index.
+   */
+  public List<List<Integer>> changes(RowImage row, RowImage earlier) {
+    List<Integer> changed = RowPatches.differing(row, row.with(RowPatches.valuesFor(earlier, row)));
+    return unite(
+        Stream.concat(indexes.stream(), having(groups(), changed).stream())
+            .map(tie -> tie.stream().filter(changed::contains).toList())
+            .toList());
+  }
+
+  /** A valid row with each of another version's {@link #changes} that leaves it valid. */
   public RowImage validPart(RowImage wanted, RowImage valid, Predicate<RowImage> refused) {
     if (!refused.test(wanted)) {
       return wanted;
     }
     RowImage row = valid.plain();
-    for (List<Integer> group : around(IntStream.range(0, row.values().size()).boxed().toList())) {
+    for (List<Integer> group : changes(row, wanted)) {
       RowImage next = revert(row, wanted, group);
-      if (!next.sameContent(row) && !refused.test(next)) {
+      if (!refused.test(next)) {
         row = next;
       }
     }
@@ -146,7 +200,7 @@ public record ColumnGroups(
       List<SqliteValue> seen, List<SqliteValue> local, List<SqliteValue> ordered) {
     List<SqliteValue> row = new ArrayList<>(local);
     List<SqliteValue> base = new ArrayList<>(seen);
-    for (List<Integer> group : groups) {
+    for (List<Integer> group : groups()) {
       if (!differ(group, seen, local)) {
         copy(group, ordered, row);
         copy(group, ordered, base);

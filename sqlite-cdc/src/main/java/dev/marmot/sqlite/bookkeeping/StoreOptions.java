@@ -33,6 +33,7 @@ import java.util.function.Supplier;
  *     empty leaves the choice to SQLite
  * @param keepBoth whether of two rows that were inserted under one INTEGER PRIMARY KEY, which
  *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
+ * @param separateUnique whether all members merge the columns of UNIQUE indexes one by one
  * @param schema how changes of the schema replicate; empty: they are made on each node by hand
  * @param leftOut empty, except in the simulation
  */
@@ -47,6 +48,7 @@ public record StoreOptions(
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
     BooleanSupplier keepBoth,
+    BooleanSupplier separateUnique,
     Optional<SchemaPace> schema,
     Set<MergeRule> leftOut) {
   /** Most rows of the conflict log unless set otherwise. */
@@ -81,6 +83,7 @@ public record StoreOptions(
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
         () -> false,
+        () -> true,
         Optional.empty(),
         Set.of());
   }
@@ -122,6 +125,10 @@ public record StoreOptions(
   /** The same, and both of two rows that were inserted under one key stay, or not. */
   public StoreOptions withKeepBoth(boolean both) {
     return with(next -> next.keepBoth = () -> both);
+  }
+
+  public StoreOptions withSeparateUnique(BooleanSupplier allowed) {
+    return with(next -> next.separateUnique = allowed);
   }
 
   /** The same with another size of the conflict log. */
@@ -184,6 +191,7 @@ public record StoreOptions(
         next.maxRowBytes,
         next.keysOf,
         next.keepBoth,
+        next.separateUnique,
         next.schema,
         next.leftOut);
   }
@@ -197,6 +205,7 @@ public record StoreOptions(
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();
     private BooleanSupplier keepBoth = keepBoth();
+    private BooleanSupplier separateUnique = separateUnique();
     private Optional<SchemaPace> schema = schema();
     private Set<MergeRule> leftOut = leftOut();
   }

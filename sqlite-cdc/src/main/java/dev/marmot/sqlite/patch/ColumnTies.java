@@ -15,14 +15,13 @@ import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -33,6 +32,7 @@ import java.util.stream.Stream;
  *
  * @param columns the stored ones outside the key
  * @param tied the columns of each CHECK, composite foreign key and polymorphic reference
+ * @param referenced the columns that each foreign key references together in this table
  * @param checked the columns of all CHECKs
  * @param unique the columns on which UNIQUE indexes depend
  * @param references the columns of all foreign keys
@@ -42,6 +42,7 @@ public record ColumnTies(
     TableSchema table,
     List<String> columns,
     List<Set<String>> tied,
+    List<Set<String>> referenced,
     Set<String> checked,
     Set<String> unique,
     Set<String> references,
@@ -62,6 +63,7 @@ public record ColumnTies(
         table,
         columns,
         tied,
+        referenced(connection, table),
         checks.stream().flatMap(Set::stream).collect(Collectors.toSet()),
         table.uniqueIndexes().stream()
             .flatMap(index -> index.columns().stream())
@@ -88,6 +90,28 @@ public record ColumnTies(
       }
     }
     return pairs;
+  }
+
+  /** A mix of two writes would be a value that no child has. */
+  private static List<Set<String>> referenced(Connection connection, TableSchema table)
+      throws SQLException {
+    if (table.uniqueIndexes().stream().allMatch(index -> index.columns().size() < 2)) {
+      return List.of();
+    }
+    Map<String, Set<String>> keys = new TreeMap<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT f.id||' '||t.name, f.[to] FROM main.sqlite_schema t, pragma_foreign_key_list(t.name,'main') f"
+                + " WHERE t.type='table' AND f.[table]=?1 COLLATE NOCASE AND f.[to] NOT NULL")) {
+      query
+          .bind(1, table.name())
+          .forEach(
+              row ->
+                  keys.computeIfAbsent(row.text(0), key -> new HashSet<>())
+                      .add(Sql.fold(row.text(1))));
+    }
+    return List.copyOf(keys.values());
   }
 
   /** The table's CREATE statement. */
@@ -173,25 +197,26 @@ public record ColumnTies(
     }
     counters.removeIf(
         column -> whyNoCounter(column).isPresent() || !options.keeps(MergeRule.DELTAS));
-    List<Set<String>> ties = new ArrayList<>(List.of(unique));
-    ties.addAll(declared);
+    List<Set<String>> ties = new ArrayList<>(declared);
     ties.addAll(options.keeps(MergeRule.GROUPS) ? tied : List.of());
     columns.forEach(column -> ties.add(Set.of(column)));
-    List<Set<Integer>> groups = new ArrayList<>();
-    for (Set<String> tie : ties) {
-      Set<Integer> group = new TreeSet<>(places(tie));
-      group.removeAll(places(counters));
-      List<Set<Integer>> overlapping =
-          groups.stream().filter(other -> !Collections.disjoint(other, group)).toList();
-      groups.removeAll(overlapping);
-      overlapping.forEach(group::addAll);
-      groups.add(group);
-    }
     return new ColumnGroups(
-        groups.stream().filter(group -> !group.isEmpty()).map(List::copyOf).toList(),
+        unite(Stream.concat(Stream.of(unique), ties.stream()), counters),
+        unite(Stream.concat(referenced.stream(), ties.stream()), counters),
+        options.separateUnique(),
         places(counters),
-        Set.copyOf(places(unique)),
-        !table.uniqueIndexes().isEmpty());
+        table.uniqueIndexes().stream()
+            .map(
+                index ->
+                    places(index.columns().stream().map(Sql::fold).collect(Collectors.toSet())))
+            .toList());
+  }
+
+  private List<List<Integer>> unite(Stream<Set<String>> ties, Set<String> counters) {
+    List<Integer> counted = places(counters);
+    return ColumnGroups.unite(
+        ties.map(tie -> places(tie).stream().filter(it -> !counted.contains(it)).toList())
+            .toList());
   }
 
   List<String> counters(ColumnGroups groups) {

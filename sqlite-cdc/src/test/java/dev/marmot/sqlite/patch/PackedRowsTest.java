@@ -9,7 +9,6 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,8 +21,8 @@ final class PackedRowsTest {
     List<Integer> all = IntStream.range(0, columns).boxed().toList();
     TableShape shape =
         new TableShape("t", false, List.of("k"), all.stream().map(i -> "c" + i).toList());
-    ColumnGroups groups =
-        new ColumnGroups(all.stream().skip(1).map(List::of).toList(), List.of(0), Set.of(), false);
+    List<List<Integer>> single = all.stream().skip(1).map(List::of).toList();
+    ColumnGroups groups = new ColumnGroups(single, single, () -> true, List.of(0), List.of());
     for (int i = 0; i <= 1_000 / columns; i++) {
       List<SqliteValue> values = all.stream().map(column -> value(random)).toList();
       RowImage before = new RowImage(shape, List.of(value(random)), values, false, false, i);

@@ -44,7 +44,10 @@ public enum WireFeature {
   DIRECTORY(4),
 
   /** Owners of files, and the top directory, in cuts: an older node would not apply them. */
-  OWNERS(5);
+  OWNERS(5),
+
+  /** Patches of only some unique columns: an older node would overwrite or undo the others. */
+  SEPARATE_UNIQUE_COLUMNS(5);
 
   private final int format;
 

@@ -31,6 +31,7 @@ import java.util.function.Consumer;
 public final class NodeDirectory implements AutoCloseable {
   private final Path path;
   private final Closeable lockFile;
+  private volatile int recordedFormat;
 
   private NodeDirectory(Path path, Closeable lockFile) {
     this.path = path;
@@ -75,13 +76,15 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /** What the directory says about its node; empty when it is new. */
-  public Optional<NodeIdentity> identity() throws IOException {
+  public synchronized Optional<NodeIdentity> identity() throws IOException {
     Path file = path.resolve("identity");
     if (!Files.exists(file)) {
       return Optional.empty();
     }
     try {
-      return Optional.of(NodeIdentity.parseFrom(Files.readAllBytes(file)));
+      NodeIdentity identity = NodeIdentity.parseFrom(Files.readAllBytes(file));
+      recordedFormat = identity.getFormat();
+      return Optional.of(identity);
     } catch (InvalidProtocolBufferException e) {
       throw new IOException(
           "cannot read %s: it is damaged (%s); restore it from a backup"
@@ -91,8 +94,14 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /** Writes the identity durably. */
-  public void identity(NodeIdentity identity) throws IOException {
+  public synchronized void identity(NodeIdentity identity) throws IOException {
     DurableFile.write(path.resolve("identity"), identity.toByteArray());
+    recordedFormat = identity.getFormat();
+  }
+
+  /** The cluster's format in the identity that was last read or written; cheap. */
+  public int recordedFormat() {
+    return recordedFormat;
   }
 
   /** Records the cluster's format in the identity, where older releases check it. */

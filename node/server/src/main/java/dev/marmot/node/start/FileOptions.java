@@ -4,6 +4,7 @@ import dev.marmot.node.config.ElectionConfig;
 import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -25,6 +26,8 @@ final class FileOptions {
             .withMaxRowBytes(replication.maxRowBytes())
             .withKeepBoth(replication.keepBoth())
             .withConflictRows(config.retained()::conflictRows)
+            .withSeparateUnique(
+                () -> directory.recordedFormat() >= WireFeature.SEPARATE_UNIQUE_COLUMNS.format())
             .withStaging(directory.snapshots());
     StoreOptions keyed =
         replication.keys().blocks() != KeyConfig.Blocks.OFF

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
@@ -15,6 +16,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -509,19 +511,23 @@ final class ForeignKeyRepair {
 
   /** False if the former parent is gone, too, or a constraint refuses the former values. */
   private boolean undoMove(Orphan orphan, RowImage child, RowImage before) {
-    Optional<RowImage> restored =
-        target
-            .groups(tx.row(child))
-            .map(groups -> groups.revert(child, before, columns(orphan)))
-            .filter(
-                row ->
-                    checks.missingParentsOf(row).stream()
-                        .noneMatch(it -> it.places().equals(orphan.places())));
-    if (restored.isEmpty()) {
+    Optional<ColumnGroups> groups = target.groups(tx.row(child));
+    if (groups.isEmpty()) {
       return false;
     }
-    Conflict entry = entry(orphan, RowPatches.losing(child, restored.get()));
-    boolean undone = repairs.write(restored.get());
+    // A position that is unique under its parent was chosen for the new one.
+    List<Integer> moved =
+        groups.get().changes(child, before).stream()
+            .filter(part -> !Collections.disjoint(part, columns(orphan)))
+            .flatMap(List::stream)
+            .toList();
+    RowImage restored = groups.get().revert(child, before, moved);
+    if (checks.missingParentsOf(restored).stream()
+        .anyMatch(it -> it.places().equals(orphan.places()))) {
+      return false;
+    }
+    Conflict entry = entry(orphan, RowPatches.losing(child, restored));
+    boolean undone = repairs.write(restored);
     if (undone) {
       tx.conflict(entry);
     }

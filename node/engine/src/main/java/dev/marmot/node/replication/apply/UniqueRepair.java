@@ -16,6 +16,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -61,6 +63,12 @@ final class UniqueRepair {
 
   /** By key hash, rows as they were before this change set gave them that key. */
   private final Map<Long, RowImage> rekeyed = new HashMap<>();
+
+  /** By key hash, the ordered rows with which this node's own claims were merged. */
+  private final Map<Long, RowImage> mergedWith = new HashMap<>();
+
+  /** By key hash, the losses whose rows are stored with some of their new unique values. */
+  private final Map<Long, Loss> partial = new HashMap<>();
 
   private final List<Conflict> removed = new ArrayList<>();
 
@@ -101,6 +109,9 @@ final class UniqueRepair {
    * new index it is: the earlier writer may have made a duplicate that it never undoes.
    */
   void merged(RowImage before, ReplicaRow after) {
+    if (!before.tombstone()) {
+      mergedWith.put(before.keyHash(), before);
+    }
     if (!before.tombstone()
         && decides(after)
         && !after.predatesConstraint(0, applying.changes().base())
@@ -225,7 +236,10 @@ final class UniqueRepair {
 
   /** The row is not stored, because another one has its value. */
   void lost(RowImage row, RowImage winner) {
-    add(new Loss(row, winner, restorations(row, replaced(row)), true));
+    // The later writer's stored row may lack the earlier write, which is to stay.
+    Stream<RowImage> versions =
+        Stream.concat(Stream.ofNullable(mergedWith.get(row.keyHash())), replaced(row));
+    add(new Loss(row, winner, restorations(row, versions), true));
   }
 
   /**
@@ -295,8 +309,11 @@ final class UniqueRepair {
   /** Call after the other rows are written. */
   void run() {
     Map<Loss, RowImage> restored = new LinkedHashMap<>();
+    undecided.forEach(loss -> undoPart(loss).ifPresent(row -> restored.put(loss, row)));
+    undecided.removeIf(restored::containsKey);
     while (!undecided.isEmpty()) {
       Loss loss = undecided.removeFirst();
+      restored.remove(loss);
       repairs.send(tx.row(loss.row()), loss.row().plain());
       // If it cannot be undone, it is better to undo the winner than to remove an old row.
       Optional<RowImage> row =
@@ -310,11 +327,56 @@ final class UniqueRepair {
       }
     }
     restored.values().forEach(row -> tx.row(row).vacate());
-    restored.forEach(this::restore);
+    for (Loss loss : List.copyOf(restored.keySet())) {
+      if (!repairs.write(Objects.requireNonNull(restored.get(loss)))) {
+        restored.remove(loss);
+        remove(loss, false);
+      }
+    }
+    restored.forEach(
+        (loss, row) -> undone(loss, withFreeValues(loss, row).filter(repairs::write).orElse(row)));
     updatedWhole.stream()
         .map(tx::row)
         .filter(it -> it.parked().isPresent())
         .forEach(this::askForRepair);
+  }
+
+  /** Stores the row without the values that collide, unless another row has to yield for that. */
+  private Optional<RowImage> undoPart(Loss loss) {
+    Optional<RowImage> row =
+        loss.restorations().stream().findFirst().flatMap(it -> withFreeValues(loss, it));
+    if (row.isEmpty()) {
+      return row;
+    }
+    repairs.send(tx.row(loss.row()), loss.row().plain());
+    if (!repairs.write(row.get())) {
+      return Optional.empty();
+    }
+    lost.remove(loss.row().keyHash());
+    partial.put(loss.row().keyHash(), loss);
+    return row;
+  }
+
+  /** A restoration with those new values that no other row has; empty if there are none. */
+  private Optional<RowImage> withFreeValues(Loss loss, RowImage restoration) {
+    return target
+        .groups(tx.row(loss.row()))
+        .filter(groups -> !restoration.tombstone())
+        .map(
+            groups ->
+                groups.validPart(
+                    loss.row(),
+                    restoration,
+                    it -> it.sameContent(loss.row()) || isTaken(tx.row(it))))
+        .filter(it -> !it.sameContent(restoration));
+  }
+
+  private boolean isTaken(ReplicaRow row) {
+    try {
+      return !row.colliders().isEmpty() || earlierClaims(row).findAny().isPresent();
+    } catch (RowRefusedException e) {
+      return true; // an index's expression fails for this mix of values
+    }
   }
 
   /** Later writes that have taken the former values are undone as well, if all of them can be. */
@@ -327,7 +389,10 @@ final class UniqueRepair {
         restored.tombstone() ? List.<ReplicaRow>of() : tx.row(restored).colliders()) {
       RowImage row = other.image();
       boolean pending = other.pending().isPresent();
-      if (!lost.contains(row.keyHash())) {
+      Loss partly = partial.get(row.keyHash());
+      if (partly != null) {
+        takers.add(partly);
+      } else if (!lost.contains(row.keyHash())) {
         if (pending && target.isRepair(other)) {
           return false; // it would get back the values that have lost
         }
@@ -347,11 +412,7 @@ final class UniqueRepair {
     return true;
   }
 
-  private void restore(Loss loss, RowImage row) {
-    if (!repairs.write(row)) {
-      remove(loss, false);
-      return;
-    }
+  private void undone(Loss loss, RowImage row) {
     if (!row.sameContent(loss.row())) {
       Conflict entry =
           log(loss, RowPatches.losing(loss.row(), row), Reason.UNDONE, Optional.empty());

@@ -110,6 +110,7 @@ final class MergeScriptsTest {
                 (script.contains("blocks") ? node.withKeyBlocks() : node)
                     .withWholeTransactions()
                     .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id))
+                    .joiningUniqueColumns(() -> script.contains("format 4 on " + node.id))
                     .inFormatThree(() -> script.contains("format 3")))) {
       for (String line : script) {
         play(cluster, line);

@@ -188,6 +188,18 @@ final class MigratingNode implements AutoCloseable {
     sending =
         sending.withFeatures(
             feature -> before.test(feature) && (feature.format() <= 3 || !still.getAsBoolean()));
+    return joiningUniqueColumns(still);
+  }
+
+  /** As long as this node does not know that all members have format 5. */
+  MigratingNode joiningUniqueColumns(BooleanSupplier still) {
+    UnaryOperator<StoreOptions> before = configured;
+    configured =
+        options -> {
+          StoreOptions given = before.apply(options);
+          return given.withSeparateUnique(
+              () -> given.separateUnique().getAsBoolean() && !still.getAsBoolean());
+        };
     return this;
   }
 
