@@ -47,6 +47,7 @@ public final class ConflictRetention {
   private final StoreOptions options;
   private final ConflictArchive archive;
   private final LongSupplier maxBytes;
+  private final RemovalReview removedRows;
   private final ConflictTally tally = new ConflictTally();
   private @Nullable Instant warnedAt;
   private long evicted;
@@ -67,7 +68,12 @@ public final class ConflictRetention {
   }
 
   ConflictRetention(
-      Supplier<StatusSide> status, StoreOptions options, Path directory, LongSupplier maxBytes) {
+      Supplier<StatusSide> status,
+      StoreOptions options,
+      Path directory,
+      LongSupplier maxBytes,
+      RemovalReview removedRows) {
+    this.removedRows = removedRows;
     this.status = status;
     this.options = options;
     this.archive = new ConflictArchive(directory);
@@ -78,9 +84,12 @@ public final class ConflictRetention {
    * Removes one batch of entries from a table that is over its limit, and checks the archive's
    * size. A failure becomes a warning and leaves the entries in the table.
    *
-   * @return whether a batch was removed, so that more may be due
+   * @return whether a batch was read or removed, so that more may be due
    */
   public synchronized boolean step() {
+    if (removedRows.step()) {
+      return true;
+    }
     try {
       boolean removed = removeBatch();
       rotate();
@@ -112,6 +121,7 @@ public final class ConflictRetention {
     ConflictHead last = rows.get(rows.size() - 1).head();
     boolean noise = ConflictEviction.NOISE.contains(last.reason());
     if (!noise) {
+      removedRows.scanAll();
       archive.append(rows, maxBytes.getAsLong() / SEGMENTS);
     }
     boolean removed =
@@ -222,6 +232,10 @@ public final class ConflictRetention {
               .formatted(archive.directory(), e.getMessage()),
           e);
     }
+  }
+
+  RemovalReview removedRows() {
+    return removedRows;
   }
 
   /** Entries added since the first call, by reason, including those that have left the table. */

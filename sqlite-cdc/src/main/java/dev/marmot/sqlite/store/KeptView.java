@@ -15,6 +15,7 @@ import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.kept.KeptRows;
+import dev.marmot.sqlite.kept.RemovalLedger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,12 +49,18 @@ public final class KeptView {
   }
 
   /**
-   * Gives the conflict log an archive. Call before the first apply transaction.
+   * Gives the conflict log an archive, and a list of removed rows beside it. Call before the first
+   * apply transaction.
    *
    * @return what keeps the log within its limits from now on; the caller runs it
    */
   public ConflictRetention archiveConflicts(Path directory, LongSupplier maxBytes) {
-    ConflictRetention created = new ConflictRetention(this::status, options, directory, maxBytes);
+    RemovalLedger ledger =
+        new RemovalLedger(directory.resolveSibling("removed-rows.db"), options.clock().millis());
+    RemovalReview removed =
+        new RemovalReview(this::status, () -> file.sides().memory().state(), ledger);
+    ConflictRetention created =
+        new ConflictRetention(this::status, options, directory, maxBytes, removed);
     var unused = created.logged(); // counting starts here
     retention = Optional.of(created);
     configure(file.sides());
@@ -73,6 +80,11 @@ public final class KeptView {
   /** The position after which the stored writers fit so many bytes; reads all of them. */
   public long writersFitAfter(long maxBytes) {
     return status().read("read the writers", in -> WriterRetention.fitsAfter(in, maxBytes));
+  }
+
+  /** Call after {@link #archiveConflicts}. */
+  public RemovalReview removedRows() {
+    return retention.orElseThrow().removedRows();
   }
 
   /** The size of the conflict archive; cheap. */
@@ -168,6 +180,7 @@ public final class KeptView {
                                 LosingRows.putBack(in, schema, found.get());
                                 return true;
                               }));
+          retention.ifPresent(it -> it.removedRows().restored(head(0, found.get())));
         });
     return losing;
   }
@@ -190,17 +203,20 @@ public final class KeptView {
   public List<Conflict> unknownConflicts(List<Conflict> theirs) {
     List<ConflictHead> heads = new ArrayList<>();
     for (Conflict one : theirs) {
-      RowKey key = new RowKey(one.losing().table(), ConflictKeys.of(one.losing()));
-      heads.add(
-          new ConflictHead(
-              heads.size(),
-              one.position(),
-              key,
-              one.reason().name(),
-              one.losingOrigin(),
-              one.winningOrigin()));
+      heads.add(head(heads.size(), one));
     }
     return lackingConflicts(heads).stream().map(head -> theirs.get((int) head.id())).toList();
+  }
+
+  private static ConflictHead head(long id, Conflict entry) {
+    RowKey key = new RowKey(entry.losing().table(), ConflictKeys.of(entry.losing()));
+    return new ConflictHead(
+        id,
+        entry.position(),
+        key,
+        entry.reason().name(),
+        entry.losingOrigin(),
+        entry.winningOrigin());
   }
 
   /** Held rows with a larger id, oldest first; as {@link #conflicts}. */

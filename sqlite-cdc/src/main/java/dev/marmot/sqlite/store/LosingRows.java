@@ -51,6 +51,12 @@ final class LosingRows {
     }
   }
 
+  /** Whether the row's table is there, and has no row under its key. */
+  static boolean isMissing(Connection connection, DatabaseSchema schema, RowImage losing)
+      throws SQLException {
+    return table(schema, losing).isPresent() && present(connection, schema, losing).isEmpty();
+  }
+
   /** The tables with rows that reference the row under the same key. */
   static List<String> referencing(Connection connection, DatabaseSchema schema, RowImage row)
       throws SQLException {

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.kept.RemovedRow;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -216,5 +217,67 @@ final class ConflictRetentionTest {
     log(Reason.OVERWRITTEN, 5);
 
     assertThat(store.kept().conflictHeads(4, 9)).hasSize(1);
+  }
+
+  private String removed() {
+    trim();
+    return String.join("; ", store.kept().removedRows().warnings());
+  }
+
+  @Test
+  void removedRows_areWarnedOfThroughArchivingAndRestarts_untilTheyAreReviewed() {
+    log(Reason.DISPLACED, 11);
+    log(Reason.INSERTED_TWICE, 12);
+    log(Reason.ROLLED_BACK, 13);
+    log(Reason.OVERWRITTEN, 14, 15);
+    log(Reason.DELETED, 16);
+    store.kept().removedRows().await(Long.MAX_VALUE);
+    trim();
+    restart();
+    assertThat(archive()).containsExactly(11L, 12L, 13L);
+    assertThat(removed()).contains("(3 in t)");
+    assertThat(store.kept().putBackArchived(1)).isPresent();
+    assertThat(store.kept().removedRows().dismiss("other")).isZero();
+    assertThat(store.kept().removedRows().dismiss("T")).isEqualTo(2);
+    restart();
+    assertThat(removed()).isEmpty();
+    log(Reason.DISPLACED, 1);
+    assertThat(removed()).as("a late entry of an early position").contains("(1 in t)");
+  }
+
+  @Test
+  void orphan_countsOnlyIfItsRowIsGoneWhenItIsLogged() throws SQLException {
+    log(Reason.ORPHANED, 1);
+    assertThat(removed()).isEmpty();
+    run("DELETE FROM t");
+    restart();
+    assertThat(removed()).isEmpty();
+    log(Reason.ORPHANED, 2);
+    log(Reason.DROPPED, 3);
+    restart();
+    assertThat(removed()).contains("(2 in t)");
+  }
+
+  @Test
+  void review_outlastsAnOlderReportOfAnotherNode() {
+    log(Reason.DISPLACED, 1);
+    trim();
+    RemovalReview rows = store.kept().removedRows();
+    List<RemovedRow> report = rows.after(0);
+    assertThat(rows.dismiss("")).isEqualTo(1);
+    rows.learn(report);
+    assertThat(removed()).isEmpty();
+    assertThat(rows.after(report.get(0).entry().id()))
+        .map(RemovedRow::state)
+        .containsExactly(RemovedRow.State.REVIEWED);
+  }
+
+  @Test
+  void damagedListOfRemovedRows_isReported_andMadeAgainOnceItIsDeleted() throws IOException {
+    log(Reason.DISPLACED, 1);
+    Path ledger = Files.writeString(directory.resolve("removed-rows.db"), "damaged".repeat(100));
+    assertThat(removed()).contains("cannot keep the list");
+    Files.delete(ledger);
+    assertThat(removed()).contains("(1 in t)").doesNotContain("cannot");
   }
 }

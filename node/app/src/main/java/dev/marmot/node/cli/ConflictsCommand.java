@@ -7,6 +7,8 @@ import dev.marmot.proto.v1.ColumnValue;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
+import dev.marmot.proto.v1.DismissConflictsReply;
+import dev.marmot.proto.v1.DismissConflictsRequest;
 import dev.marmot.proto.v1.RestoreConflictReply;
 import dev.marmot.proto.v1.RestoreConflictRequest;
 import java.util.ArrayList;
@@ -76,7 +78,8 @@ final class ConflictsCommand extends PaneCommand {
 
   static CommandLine line(Environment environment) {
     return new CommandLine(new ConflictsCommand(environment))
-        .addSubcommand("restore", new RestoreConflict(environment));
+        .addSubcommand("restore", new RestoreConflict(environment))
+        .addSubcommand("dismiss", new DismissConflicts(environment));
   }
 
   @Override
@@ -214,6 +217,41 @@ final class ConflictsCommand extends PaneCommand {
                   reply.getReplacedCount() == 0
                       ? ""
                       : "; it replaces " + RowText.of(reply.getReplacedList())));
+      return ExitCode.OK;
+    }
+  }
+
+  /** {@code marmot conflicts dismiss}. */
+  @Command(
+      description =
+          "Accepts the loss of the rows that Marmot has removed so far. Their warning ends on all nodes within seconds, and the conflict log keeps them.",
+      mixinStandardHelpOptions = true)
+  private static final class DismissConflicts extends ReplyCommand {
+    @ParentCommand private @Nullable ConflictsCommand parent;
+
+    @Option(names = "--table", paramLabel = "NAME", description = "Only the rows of this table.")
+    private String table = "";
+
+    private DismissConflicts(Environment environment) {
+      super(environment);
+    }
+
+    @Override
+    ExitCode run() {
+      if (parent != null && (!parent.reason.isEmpty() || parent.origin != 0 || parent.archived)) {
+        throw new ControlException(
+            Kind.INVALID,
+            "cannot dismiss by --reason, --origin or --archived; give --table, or no filter");
+      }
+      DismissConflictsRequest request =
+          DismissConflictsRequest.newBuilder()
+              .setTable(table.isEmpty() && parent != null ? parent.onlyTable : table)
+              .build();
+      DismissConflictsReply reply = node().change(stub -> stub.dismissConflicts(request));
+      tell(
+          reply,
+          "dismissed %d removed %s"
+              .formatted(reply.getDismissed(), reply.getDismissed() == 1 ? "row" : "rows"));
       return ExitCode.OK;
     }
   }

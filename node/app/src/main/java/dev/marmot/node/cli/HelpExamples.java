@@ -96,6 +96,8 @@ final class HelpExamples {
       marmot conflicts --json --limit 0 > conflicts.jsonl
       # Write the lost version with id 7 back.
       marmot conflicts restore 7
+      # End the warning about the rows that were removed from one table.
+      marmot conflicts dismiss --table sessions
       # Show the rules.
       marmot policy
       # Let all tables merge.

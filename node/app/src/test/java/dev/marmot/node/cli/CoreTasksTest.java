@@ -195,6 +195,24 @@ class CoreTasksTest {
     assertThat(on(1, "barrier")).startsWith("0");
     assertThat(sql(1, "SELECT v FROM tags WHERE k='t'")).isEqualTo("two");
     assertThat(on(1, "conflicts --table user")).startsWith("0").contains("no table user");
+    removedRows_areWarnedOfUntilTheyAreDismissed();
+  }
+
+  private void removedRows_areWarnedOfUntilTheyAreDismissed() {
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () ->
+                assertThat(on(3, "status"))
+                    .startsWith("0")
+                    .contains("removed 3 committed rows", "(1 in posts, 2 in users)"));
+    assertThat(on(3, "conflicts dismiss --table Users")).startsWith("0 dismissed 2 removed rows");
+    assertThat(on(3, "conflicts dismiss")).startsWith("0 dismissed 1 removed row");
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () ->
+                assertThat(on(1, "status") + on(2, "status")).doesNotContain("conflicts dismiss"));
   }
 
   private void drainedNode_isShown_andNamedByAMove() {

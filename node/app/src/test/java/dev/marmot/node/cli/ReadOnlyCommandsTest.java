@@ -91,7 +91,7 @@ class ReadOnlyCommandsTest {
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
                   + "policy add,policy remove,init,token create,token revoke,"
-                  + "primary move,primary keep-unsent,writers,conflicts restore,voting,demo,bench,warm-up")
+                  + "primary move,primary keep-unsent,writers,conflicts restore,conflicts dismiss,voting,demo,bench,warm-up")
               .split(",", -1));
 
   private final StringWriter output = new StringWriter();

@@ -63,10 +63,12 @@ class PageCampaign {
       cluster.awaitReady();
       String address = "http://127.0.0.1:" + cluster.node(1).panePort() + "/";
       page.open(address);
-      page.shows("#verdict.good", "Healthy");
+      page.shows("#verdict.warn", "Healthy");
+      page.shows("#warnings", "removed 1 committed row");
       assertThat(page.count(".node")).isEqualTo(3);
       assertThat(page.barriers()).as("barriers").isEmpty();
       putBack(cluster, page);
+      page.shows("#verdict.good", "Healthy");
       moveLeader(page);
       feedSink(page, directory.resolve("events"));
       phone.open(address);

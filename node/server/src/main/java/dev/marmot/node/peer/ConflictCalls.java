@@ -15,6 +15,8 @@ import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.kept.RemovedRow;
+import dev.marmot.sqlite.store.RemovalReview;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.HashSet;
 import java.util.List;
@@ -50,32 +52,56 @@ public final class ConflictCalls {
     ConflictHeadsReply.Builder reply =
         ConflictHeadsReply.newBuilder().setFile(store.state().file()).setOldestBase(base.get());
     for (ConflictHead head : store.kept().conflictHeads(request.getAfter(), PAGE)) {
-      reply.addHeads(
-          ConflictSummary.newBuilder()
-              .setId(head.id())
-              .setPosition(head.position())
-              .setTable(head.key().table())
-              .setKey(ByteString.copyFrom(head.key().canonical()))
-              .setReason(head.reason())
-              .setLosingOrigin(head.losingOrigin())
-              .setWinningOrigin(head.winningOrigin()));
+      reply.addHeads(summary(head));
+    }
+    RemovalReview removed = store.kept().removedRows();
+    reply.setLedger(removed.identity());
+    if (request.hasRemovedAfter()) {
+      for (RemovedRow row : removed.after(request.getRemovedAfter())) {
+        reply
+            .addRemovedBuilder()
+            .setEntry(summary(row.entry()))
+            .setReviewed(row.state() == RemovedRow.State.REVIEWED);
+      }
     }
     return reply.build();
   }
 
+  private static ConflictSummary summary(ConflictHead head) {
+    return ConflictSummary.newBuilder()
+        .setId(head.id())
+        .setPosition(head.position())
+        .setTable(head.key().table())
+        .setKey(ByteString.copyFrom(head.key().canonical()))
+        .setReason(head.reason())
+        .setLosingOrigin(head.losingOrigin())
+        .setWinningOrigin(head.winningOrigin())
+        .build();
+  }
+
   /** What another node's answer names. */
   static List<ConflictHead> heads(ConflictHeadsReply reply) {
-    return reply.getHeadsList().stream()
+    return reply.getHeadsList().stream().map(ConflictCalls::head).toList();
+  }
+
+  static List<RemovedRow> removed(ConflictHeadsReply reply) {
+    return reply.getRemovedList().stream()
         .map(
-            head ->
-                new ConflictHead(
-                    head.getId(),
-                    head.getPosition(),
-                    new RowKey(head.getTable(), head.getKey().toByteArray()),
-                    head.getReason(),
-                    head.getLosingOrigin(),
-                    head.getWinningOrigin()))
+            row ->
+                new RemovedRow(
+                    head(row.getEntry()),
+                    row.getReviewed() ? RemovedRow.State.REVIEWED : RemovedRow.State.REMOVED))
         .toList();
+  }
+
+  private static ConflictHead head(ConflictSummary head) {
+    return new ConflictHead(
+        head.getId(),
+        head.getPosition(),
+        new RowKey(head.getTable(), head.getKey().toByteArray()),
+        head.getReason(),
+        head.getLosingOrigin(),
+        head.getWinningOrigin());
   }
 
   private static ConflictImagesReply images(

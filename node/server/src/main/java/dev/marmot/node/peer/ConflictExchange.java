@@ -16,6 +16,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
+import dev.marmot.sqlite.kept.RemovedRow;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.HashMap;
@@ -53,17 +54,19 @@ public final class ConflictExchange implements AutoCloseable {
   private final SqliteReplicaStore store;
   private final Replicator replicator;
   private final Map<NodeId, Place> places = new HashMap<>();
+  private final Map<NodeId, Place> ledgers = new HashMap<>();
   private final PeerRounds rounds;
   private final NodeId self;
   private final OwnBase ownBase;
   private final NeededWriters needed = new NeededWriters();
+  private long ownLedger;
   private long measuredAt = -1;
   private long fitsAfter = -1;
   private int sinceMeasured;
   private long position;
   private long still;
 
-  /** Up to where the log of another node's file was read. */
+  /** Up to where another node's conflict log, or its list of removed rows, was read. */
   private record Place(long file, long id) {}
 
   public ConflictExchange(
@@ -86,6 +89,11 @@ public final class ConflictExchange implements AutoCloseable {
     still = position == before ? still + 1 : 0;
     if (still > STILL_ROUNDS && still % STILL_ROUNDS != 0) {
       return;
+    }
+    long ledger = store.kept().removedRows().identity();
+    if (ledger != ownLedger) {
+      ownLedger = ledger;
+      ledgers.clear();
     }
     for (Member member : others) {
       try {
@@ -123,23 +131,47 @@ public final class ConflictExchange implements AutoCloseable {
   private void ask(NodeId node) throws InterruptedException, ExecutionException, TimeoutException {
     while (true) {
       Place place = places.getOrDefault(node, new Place(0, 0));
+      Place ledger = ledgers.getOrDefault(node, new Place(0, 0));
       ConflictHeadsReply reply =
           call(
               node,
               ConflictCalls.HEADS,
-              ConflictHeadsRequest.newBuilder().setAfter(place.id()).build());
+              ConflictHeadsRequest.newBuilder()
+                  .setAfter(place.id())
+                  .setRemovedAfter(ledger.id())
+                  .build());
       needed.reported(node, reply.hasOldestBase() ? reply.getOldestBase() : NO_HISTORY);
       if (reply.getFile() != place.file() && place.id() != 0) {
         places.remove(node); // another file: its log is read from the beginning
         continue;
       }
       List<ConflictHead> heads = ConflictCalls.heads(reply);
-      if (heads.isEmpty()) {
+      if (!heads.isEmpty()) {
+        List<ConflictHead> lacking = store.kept().lackingConflicts(heads);
+        if (!lacking.isEmpty()) {
+          store.kept().removedRows().await(reply.getOldestBase().getPosition());
+        }
+        learn(node, lacking);
+        places.put(node, new Place(reply.getFile(), heads.get(heads.size() - 1).id()));
+      }
+      if (!learnRemoved(node, ledger, reply) && heads.isEmpty()) {
         return;
       }
-      learn(node, store.kept().lackingConflicts(heads));
-      places.put(node, new Place(reply.getFile(), heads.get(heads.size() - 1).id()));
     }
+  }
+
+  /** Returns whether the node's list of removed rows may have more. */
+  private boolean learnRemoved(NodeId node, Place asked, ConflictHeadsReply reply) {
+    if (reply.getLedger() != asked.file() && asked.id() != 0) {
+      ledgers.remove(node);
+      return true;
+    }
+    List<RemovedRow> rows = ConflictCalls.removed(reply);
+    if (!rows.isEmpty()) {
+      store.kept().removedRows().learn(rows);
+      ledgers.put(node, new Place(reply.getLedger(), rows.get(rows.size() - 1).entry().id()));
+    }
+    return !rows.isEmpty();
   }
 
   private void learn(NodeId node, List<ConflictHead> lacking)

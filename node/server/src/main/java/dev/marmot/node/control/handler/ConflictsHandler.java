@@ -7,6 +7,8 @@ import dev.marmot.proto.v1.ConflictArchiveStatus;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
 import dev.marmot.proto.v1.ConflictsRequest;
+import dev.marmot.proto.v1.DismissConflictsReply;
+import dev.marmot.proto.v1.DismissConflictsRequest;
 import dev.marmot.proto.v1.RestoreConflictReply;
 import dev.marmot.proto.v1.RestoreConflictRequest;
 import dev.marmot.sqlite.Conflict;
@@ -118,6 +120,12 @@ record ConflictsHandler(SqliteReplicaStore store) {
         .setTable(row.table())
         .addAllKey(text.key(row))
         .addAllReplaced(replaced.map(text::values).orElse(List.of()))
+        .build();
+  }
+
+  DismissConflictsReply dismiss(DismissConflictsRequest request) {
+    return DismissConflictsReply.newBuilder()
+        .setDismissed(store.kept().removedRows().dismiss(request.getTable()))
         .build();
   }
 

@@ -106,6 +106,7 @@ public final class NodeControl implements ServerControl {
     RemovalsHandler removals = new RemovalsHandler(node);
     PolicyHandler policy = new PolicyHandler(node);
     return all.atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
+        .atOnce(ControlGrpc.getDismissConflictsMethod(), conflicts::dismiss)
         .atOnce(ControlGrpc.getConflictsMethod(), conflicts::page)
         .atOnce(ControlGrpc.getPolicyMethod(), policy::show)
         .on(ControlGrpc.getChangePolicyMethod(), policy::change)

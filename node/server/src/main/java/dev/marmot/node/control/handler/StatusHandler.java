@@ -93,8 +93,10 @@ record StatusHandler(
   private void addFile(StatusReply.Builder reply, SqliteReplicaStore store, ReplicaState state) {
     try {
       KeptCounts counts = store.kept().counts();
+      var unused = store.kept().removedRows().step();
       reply
           .addAllWarnings(health.standing())
+          .addAllWarnings(store.kept().removedRows().warnings())
           .setPendingChanges(store.pendingChanges(state.newestOwnSeq()))
           .addAllWarnings(store.warnings())
           .addAllWarnings(new PolicyHandler(node).warnings())

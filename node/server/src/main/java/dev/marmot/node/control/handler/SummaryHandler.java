@@ -114,7 +114,11 @@ final class SummaryHandler {
       }
       summary.addAllWarnings(
           abridged(
-              Stream.of(standing, fileWarnings(now), health.noted())
+              Stream.of(
+                      standing,
+                      store.kept().removedRows().warnings(),
+                      fileWarnings(now),
+                      health.noted())
                   .flatMap(List::stream)
                   .toList()));
     } catch (FileInDoubtException e) {

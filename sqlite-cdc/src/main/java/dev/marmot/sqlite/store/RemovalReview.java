@@ -1,0 +1,220 @@
+package dev.marmot.sqlite.store;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.ConflictHead;
+import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.kept.ConflictLog;
+import dev.marmot.sqlite.kept.RemovalLedger;
+import dev.marmot.sqlite.kept.RemovalLedger.Summary;
+import dev.marmot.sqlite.kept.RemovedRow;
+import dev.marmot.sqlite.kept.RemovedRow.State;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the committed rows that Marmot has removed in the conflict log, and warns until an operator
+ * has reviewed them (docs/internals/conflicts.md#removed-rows). Thread-safe.
+ */
+public final class RemovalReview {
+  private static final Logger log = LoggerFactory.getLogger(RemovalReview.class);
+  private static final int BATCH = 1_000;
+  private static final int MAX_TABLES = 5;
+
+  /** The row of such an entry is gone, or another row has its key. */
+  private static final Set<String> REMOVING = Set.of("DISPLACED", "INSERTED_TWICE", "ROLLED_BACK");
+
+  /** These are also logged for rows that stay. */
+  private static final Set<String> UNCLEAR = Set.of("ORPHANED", "DROPPED");
+
+  private final Supplier<StatusSide> status;
+  private final Supplier<ReplicaState> state;
+  private final RemovalLedger ledger;
+  private long scannedFile;
+  private long scannedId;
+  private long awaitedPosition = -1;
+  private volatile Summary summary = Summary.UNREAD;
+  private volatile Optional<String> failure = Optional.empty();
+
+  RemovalReview(Supplier<StatusSide> status, Supplier<ReplicaState> state, RemovalLedger ledger) {
+    this.status = status;
+    this.state = state;
+    this.ledger = ledger;
+  }
+
+  /** Entries of a node at this position are about to be logged. Their rows may not be here yet. */
+  public synchronized void await(long position) {
+    awaitedPosition = Math.max(awaitedPosition, position);
+  }
+
+  /**
+   * Reads on in the conflict log. A failure becomes a warning.
+   *
+   * @return whether more may be due
+   */
+  public synchronized boolean step() {
+    try {
+      open();
+      return state.get().position() >= awaitedPosition && scan();
+    } catch (SQLException | SqliteReplicationException e) {
+      fail(e);
+      return false;
+    }
+  }
+
+  /** Call before entries leave the conflict log. */
+  synchronized void scanAll() throws SQLException {
+    open();
+    boolean more = true;
+    while (more) {
+      more = scan();
+    }
+  }
+
+  private void open() throws SQLException {
+    if (summary.identity() == 0 || failure.isPresent() || !Files.exists(ledger.file())) {
+      summary = ledger.add(List.of());
+      failure = Optional.empty();
+      scannedId = 0;
+    }
+  }
+
+  private boolean scan() throws SQLException {
+    long file = state.get().file();
+    long after = file == scannedFile ? scannedId : 0;
+    List<ConflictHead> heads =
+        status.get().read("read the conflict log", in -> ConflictLog.heads(in, after, BATCH));
+    List<RemovedRow> found = new ArrayList<>();
+    for (ConflictHead head : heads) {
+      if (REMOVING.contains(head.reason()) || UNCLEAR.contains(head.reason())) {
+        boolean removed =
+            status
+                .get()
+                .withSchema("read the conflict log", (in, schema) -> isRemoved(in, schema, head));
+        found.add(new RemovedRow(head, removed ? State.REMOVED : State.KEPT));
+      }
+    }
+    if (!found.isEmpty()) {
+      summary = ledger.add(found);
+    }
+    scannedFile = file;
+    scannedId = heads.isEmpty() ? after : heads.get(heads.size() - 1).id();
+    return heads.size() == BATCH;
+  }
+
+  private boolean isRemoved(Connection in, DatabaseSchema schema, ConflictHead head)
+      throws SQLException {
+    List<LoggedConflict> found = new ArrayList<>(1);
+    ConflictLog.forEach(in, head.id() - 1, entry -> entry.id() == head.id() && !found.add(entry));
+    if (found.isEmpty() || found.get(0).conflict().losing().tombstone()) {
+      return false;
+    }
+    RowImage row = found.get(0).conflict().losing();
+    // Today's table tells nothing about an old entry: the application may have deleted its row.
+    return row.edit().former().isEmpty()
+        && (REMOVING.contains(head.reason())
+            || (found.get(0).timeMillis() >= summary.sinceMillis()
+                && LosingRows.isMissing(in, schema, row)));
+  }
+
+  /** An operator has written the entry's row back. */
+  synchronized void restored(ConflictHead entry) {
+    try {
+      summary = ledger.raise(List.of(new RemovedRow(entry, State.REVIEWED)));
+    } catch (SQLException e) {
+      fail(e); // the row is back all the same
+    }
+  }
+
+  /**
+   * Ends the warning for the rows that are known now.
+   *
+   * @param table empty for all tables
+   * @return how many there were
+   */
+  public synchronized long dismiss(String table) {
+    try {
+      scanAll();
+      long before = unreviewed(summary);
+      summary = ledger.dismiss(table);
+      return before - unreviewed(summary);
+    } catch (SQLException e) {
+      throw new SqliteReplicationException(fail(e), e);
+    }
+  }
+
+  /** Takes in what another node has listed. */
+  public synchronized void learn(List<RemovedRow> rows) {
+    try {
+      summary = ledger.raise(rows);
+    } catch (SQLException e) {
+      throw new SqliteReplicationException(fail(e), e);
+    }
+  }
+
+  /** Changes when the ledger is made anew; 0 until it is read. */
+  public long identity() {
+    return summary.identity();
+  }
+
+  /** For other nodes: the next changes after an id; none while the ledger cannot be read. */
+  public synchronized List<RemovedRow> after(long id) {
+    try {
+      return id < summary.newestId() ? ledger.after(id, BATCH) : List.of();
+    } catch (SQLException e) {
+      fail(e);
+      return List.of();
+    }
+  }
+
+  @CanIgnoreReturnValue
+  private String fail(Exception cause) {
+    String text =
+        "cannot keep the list of removed rows in %s (%s); free disk space, or delete the file if it is damaged"
+            .formatted(ledger.file(), cause.getMessage());
+    if (failure.isEmpty()) {
+      log.atWarn().setCause(cause).log("cannot keep the list of removed rows");
+    }
+    failure = Optional.of(text);
+    return text;
+  }
+
+  private static long unreviewed(Summary of) {
+    return of.unreviewed().values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** As of the last {@link #step}; cheap. */
+  public List<String> warnings() {
+    Summary now = summary;
+    long rows = unreviewed(now);
+    List<String> warnings = new ArrayList<>();
+    if (rows > 0) {
+      String tables =
+          now.unreviewed().entrySet().stream()
+              .limit(MAX_TABLES)
+              .map(table -> table.getValue() + " in " + table.getKey())
+              .collect(Collectors.joining(", "));
+      warnings.add(
+          "Marmot has removed %d committed %s in conflicts or rollbacks (%s%s); see `marmot conflicts`, write a row back with `marmot conflicts restore ID`, or accept the loss with `marmot conflicts dismiss`"
+              .formatted(
+                  rows,
+                  rows == 1 ? "row" : "rows",
+                  tables,
+                  now.unreviewed().size() > MAX_TABLES ? ", ..." : ""));
+    }
+    failure.ifPresent(warnings::add);
+    return warnings;
+  }
+}
