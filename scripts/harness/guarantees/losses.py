@@ -156,6 +156,6 @@ class Losses:
     def damage_mirror(self, node):
         """The node makes another by itself."""
         with self._down(node, []):
-            for path in glob.glob(f"{node.raft}/*/feed/mirror/*"):
+            for path in glob.glob(f"{node.raft}/*/mirror/*"):
                 os.truncate(path, 1000)
             node.start()

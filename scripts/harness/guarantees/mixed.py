@@ -129,7 +129,7 @@ class MixedRun:
         return [self.cluster.applications]
 
     def play(self) -> None:
-        """Every second round has no fault, so that an update has no excuse for travelling whole."""
+        """Every second round has no fault."""
         cluster = self.cluster
         cluster.applications.start(cluster.home, self.chosen.seed, cluster.nodes)
         counters = self.tell("counters")
@@ -166,9 +166,7 @@ class MixedRun:
         for node, (process, whole) in zip(cluster.nodes, before):
             if cluster.term()[0] > term:
                 self.tell("fenced", node.number)
-            if node.process.pid != process:
-                self.tell("stopped", node.number)
-            elif fallbacks(node) > whole:
+            if fallbacks(node) > (whole if node.process.pid == process else 0):
                 self.tell("whole", node.number)
         self.anomalies += [Anomaly("oracle", line) for line in self.tell("judge")]
         return happened

@@ -47,8 +47,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
 
 Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but restarts)")
-    parser.add_argument("--kills", action="store_true",
-                        help="also kill Marmot; an update may then overwrite other columns, which is logged")
+    parser.add_argument("--kills", action="store_true", help="also kill Marmot")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
     parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")

@@ -6,7 +6,7 @@ from pathlib import Path
 from .. import pins
 from ..network import CabledNode
 from ..tools import installed, output
-from .trial import Outcome, Trial, values
+from .trial import Outcome, Trial
 
 USERS = 1_000
 START = 8  # seconds for Django to load
@@ -30,9 +30,7 @@ def django(trial: Trial) -> Outcome:
     begin = str(time.time() + START)
     _, *concurrent = trial.under_faults(lambda node: _run(node, "change" if node.number == 1 else "login", begin))
     changed, logged_in = _run(trial.nodes[1], "check"), trial.read("SELECT count(last_login) FROM auth_user")[0][0]
-    lost = {values(entry)["id"] for entry in trial.lost("auth_user") if not entry.get("lostColumns")}
-    excused = len(lost) if trial.options.kills else 0
     problems = [f"{USERS - count} {what} are lost" for what, count in (("passwords", changed), ("logins", logged_in))
-                if count + excused < USERS]
+                if count < USERS]
     return trial.outcome(f"{changed:,} of {USERS:,} passwords stay; {sum(concurrent):,} logins had not seen the change",
                          problems)

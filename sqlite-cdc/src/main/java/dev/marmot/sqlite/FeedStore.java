@@ -2,7 +2,7 @@ package dev.marmot.sqlite;
 
 /**
  * A replica that no application writes, and that notes what each entry of the order log does to it
- * (docs/internals/feed.md#the-mirror). Confined to one thread.
+ * (docs/internals/merging.md#the-mirror). Confined to one thread.
  */
 public interface FeedStore {
   /** The rows. Nothing is ever pending in them. */

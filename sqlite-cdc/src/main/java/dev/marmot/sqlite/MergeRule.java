@@ -32,10 +32,6 @@ public enum MergeRule {
   ONLY_CLAIMS_DISPLACE,
   /** A displaced row would stay away although its origin has given it a free unique value. */
   CLAIM_RESTORES,
-  /** The before-image would already have the write, and the patch would be empty. */
-  PIN_BEFORE_FIRST_WRITE,
-  /** Another node's increment that was just applied would be sent again as a local one. */
-  PIN_FOLLOWS_APPLY,
   /** An increment in flight would be in the next patch, too. */
   DIFF_AFTER_FLIGHT,
   /** A new row under the key of a deleted one would merge with updates of the old row. */
@@ -72,8 +68,6 @@ public enum MergeRule {
    * A schema statement would make the pending updates of all tables that it compares travel whole.
    */
   UNALTERED_TABLES_MERGE,
-  /** The same for the updates of the altered table. */
-  ALTERED_TABLES_MERGE,
   /** The same if Marmot has missed the statement. */
   WRITTEN_ROWS_ARE_NOT_RESENT,
   /** It would then resend all small tables, and the next updates would travel whole. */
@@ -83,16 +77,8 @@ public enum MergeRule {
   /** The next update of the row would travel whole, or repeat the write that has cancelled it. */
   CANCELLED_RESENDS_ARE_FORGOTTEN,
 
-  /** So would the updates between the start and the capture of that statement. */
-  PIN_AT_START,
-  /** So would an update after a restart, if a snapshot brings the row's earlier writes. */
-  ROWS_AT_START_ARE_BEFORE_IMAGES,
-  /** One renumbered row would make all pending updates of its node travel whole. */
-  RENUMBERING_SPARES_OTHERS,
   /** The next update of a renumbered row, or of a child, would overwrite concurrent writes. */
   VERSIONS_FOLLOW_MOVES,
-  /** The same for a row that was ordered with its old key. */
-  VERSIONS_FOLLOW_EVICTIONS,
   /** Of two new rows that get the rowid of a deleted one, one would be lost. */
   REUSED_ROWIDS_MOVE,
   /** Pending rows would overwrite what a snapshot brings. */
@@ -149,8 +135,6 @@ public enum MergeRule {
   ORPHANS_ARE_LOGGED_ONCE,
   /** A lagging node's repair would overwrite what an application has written since. */
   REPAIRS_YIELD,
-  /** The same where it has lost the repair's before-image. */
-  WHOLE_REPAIRS_ARE_DROPPED,
   /** Its own file would show the repair in place of that write until the repair is ordered. */
   PENDING_REPAIRS_YIELD,
   /** The row that a repair has yielded to would lose against a later claim, and both be undone. */

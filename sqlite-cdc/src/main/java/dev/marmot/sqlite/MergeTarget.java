@@ -2,6 +2,7 @@ package dev.marmot.sqlite;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /**
  * The primitives of merging in one apply transaction (docs/internals/merging.md). All rows are
@@ -47,8 +48,8 @@ public interface MergeTarget {
   /** Whether the row's table has a declaration that an origin at this position did not know. */
   boolean isAlteredAfter(ReplicaRow row, int origin, long position);
 
-  /** Runs renumberings that every node also makes in the ordered rows. */
-  void evict(Runnable moves);
+  /** The present entry has moved the ordered row away from this key. */
+  void vacated(RowImage key);
 
   /** Whether a schema change that is not ordered yet may have changed the table's CHECKs. */
   boolean mayCheckDifferently(ReplicaRow row);
@@ -74,6 +75,13 @@ public interface MergeTarget {
 
   /** The same after a snapshot that has this node's change sets up to this change log row. */
   Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq);
+
+  /**
+   * Call before that snapshot changes anything.
+   *
+   * @param placed gives the present keys to a row that this node has captured at a position
+   */
+  void readOutbox(long maxSeq, BiFunction<RowImage, Long, RowImage> placed);
 
   /** Whether no write of another node has come under the key since it became pending. */
   boolean isUntouched(ReplicaRow row);
@@ -136,8 +144,8 @@ public interface MergeTarget {
   List<RowImage> shadowedTombstones();
 
   /**
-   * The ordered rows of other pending keys that are only in memory, and have a unique value of the
-   * image.
+   * The ordered rows of other pending keys that are not shadowed in the file, and have a unique
+   * value of the image.
    */
   List<RowImage> rememberedColliders(ReplicaRow row);
 

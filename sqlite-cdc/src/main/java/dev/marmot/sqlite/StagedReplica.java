@@ -1,5 +1,7 @@
 package dev.marmot.sqlite;
 
+import java.util.Set;
+
 /**
  * A copy of a replica that is on its way to a snapshot (docs/internals/protocol.md#install, the
  * donor's part). The copy holds the rows of one position without those that were pending; the
@@ -19,6 +21,11 @@ public interface StagedReplica extends AutoCloseable {
    * them when it is known what the order log has under its key.
    */
   long[] leftOut();
+
+  /** Those of them whose ordered rows the copy lacks. */
+  default Set<Long> unknown() {
+    return Set.of();
+  }
 
   /** Those of them that Marmot only resends: a record of any node replaces such a row for good. */
   default long[] resent() {

@@ -9,6 +9,7 @@ import dev.marmot.node.database.DatabaseReplica;
 import dev.marmot.node.database.UnprotectedData;
 import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.feed.Feed;
+import dev.marmot.node.feed.NodeMirror;
 import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.history.HistoryRecorder;
@@ -135,8 +136,11 @@ final class Assembly {
     handlers.putAll(late.rollCall(config, identity, store, dealer));
     RaftNode raft =
         openRaft(new ProtocolSettings(config, prepared).raft(directory, handlers), replicator);
+    NodeMirror mirror =
+        parts.add(new NodeMirror(config, identity.getCluster(), store, replicator, raft));
+    mirror.onFence(readings.coverMirror(mirror::distrust));
     parts.add(replicator); // ends before the logs that it reads and proposes to
-    Feed feed = parts.add(new Feed(config, store, replicator, raft, dealer, saver(replicator)));
+    Feed feed = parts.add(new Feed(config, store, mirror, raft, dealer, saver(replicator)));
     late.raft().complete(raft);
     enter(raft, first, prepared.content());
     claim.begun();
@@ -222,7 +226,7 @@ final class Assembly {
     node.peers().start(new Misfits(health::everReady, health::warn, failed));
     List<Runnable> later =
         List.of(
-            () -> recovery.start(opened.feed()::snapshot),
+            () -> recovery.start(opened.feed().mirror()::snapshot),
             returning::start,
             verify::start,
             conflicts::start,
@@ -337,6 +341,7 @@ final class Assembly {
                 opened.settings().warnings(),
                 verify.warnings(),
                 opened.feed().warnings(),
+                opened.feed().mirror().warnings(),
                 opened.availability().warnings(),
                 unprotected.warnings(),
                 search.warnings(),

@@ -17,19 +17,16 @@ record KeptColliders(RowContext in, TableRow row) {
   /** Every image of a table with UNIQUE indexes is compared with what is hidden in it. */
   private static final int MOST_HIDDEN = 256;
 
-  /** Without its hidden image a row cannot merge. */
-  private static final int MOST_HIDDEN_WHERE_MERGING = 5_000;
-
   /**
    * Whether no further image can be hidden. What a row hides comes back when that one gets another
    * key.
    */
   boolean areTooMany() throws SQLException {
     String table = row.table().schema().name();
-    boolean merges = in.side().merging().merges(table);
-    return !in.side().contested().mayMove(row.table(), row.image())
-        && in.kept().hidden().of(table).size()
-            >= (merges ? MOST_HIDDEN_WHERE_MERGING : MOST_HIDDEN);
+    // Without its shadowed image a row cannot merge.
+    return !in.side().merging().merges(table)
+        && !in.side().contested().mayMove(row.table(), row.image())
+        && in.kept().hidden().of(table).size() >= MOST_HIDDEN;
   }
 
   List<Parked> parked() throws SQLException {

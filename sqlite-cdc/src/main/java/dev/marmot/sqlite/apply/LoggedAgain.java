@@ -8,7 +8,6 @@ import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
-import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -142,8 +141,7 @@ final class LoggedAgain {
   /** Logs their keys as if the application had written them. */
   void log(Connection connection, MergeState merging) throws SQLException {
     for (Row row : sends ? rows : List.<Row>of()) {
-      CanonicalKey keys = new CanonicalKey(row.table(), tracker.tables().schema().encoding());
-      merging.wroteUnknown(keys.keyHash(keys.encode(row.key())));
+      merging.wroteRows();
       long number = row.table().id() + (row.resent() ? HookSql.RESENT : 0);
       try (CastQuery insert =
           ChangeLog.insertion(connection, mark(row), number, row.key().size())) {

@@ -8,10 +8,10 @@ import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
-import dev.marmot.sqlite.patch.AppliedRows;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.LogView;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -62,7 +62,7 @@ public final class MergeState {
 
   // Of the present transaction.
   private MergePolicy policy;
-  private AppliedRows rows = new AppliedRows();
+  private boolean wrote;
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
   private final Map<Long, Long> cancelled = new HashMap<>();
@@ -89,8 +89,8 @@ public final class MergeState {
   }
 
   /** Call once for the application's file, and never for a copy. */
-  public BeforeImages rememberRows() {
-    images = new BeforeImages(options, committed, memory.state());
+  public BeforeImages rememberRows() throws SQLException {
+    images = new BeforeImages(options, committed, memory.state(), ChangeLog.newest(connection));
     return images;
   }
 
@@ -100,7 +100,7 @@ public final class MergeState {
    */
   void begin(OptionalLong newest) throws SQLException {
     policy(committed);
-    rows = new AppliedRows();
+    wrote = false;
     lost.clear();
     rebased.clear();
     cancelled.clear();
@@ -114,6 +114,22 @@ public final class MergeState {
     uncertainIn = uncertain.isEmpty() ? uncertainIn : null; // they may have been compared since
     if (newest.isPresent() && images != null && images.isActive()) {
       images.scan(view(), newest.getAsLong());
+    }
+  }
+
+  /**
+   * Outside a transaction: reads the log without the write lock, if more rows than this are new.
+   */
+  void scanAhead(long newest, long few) throws SQLException {
+    if (images != null && images.unscanned(newest) > few) {
+      Statements.execute(connection, "BEGIN");
+      try {
+        if (tracker.current() && tracker.isKnown()) {
+          images.scan(view(), ChangeLog.newest(connection));
+        }
+      } finally {
+        Waiting.undo(connection);
+      }
     }
   }
 
@@ -165,8 +181,8 @@ public final class MergeState {
   }
 
   /** Empty for a copy. */
-  Optional<RememberedRows> remembered() {
-    return Optional.ofNullable(images).map(it -> it.remembered(view()));
+  Optional<RememberedRows> remembered(long position, long ownSeq, Set<Long> vacated) {
+    return Optional.ofNullable(images).map(it -> it.remembered(view(), position, ownSeq, vacated));
   }
 
   /** Whether what is remembered of a pending row still holds. */
@@ -218,21 +234,15 @@ public final class MergeState {
 
   /** A row was stored, or deleted if it is a tombstone. */
   void wrote(RowImage row) {
-    if (isActive()) {
-      rows.add(row);
-    } else if (!leftOut.isEmpty()) {
+    wrote = true;
+    if (!leftOut.isEmpty()) {
       leftOut.remove(row.keyHash());
     }
   }
 
-  /** What the transaction leaves under the key is no before-image. */
-  void wroteUnknown(long keyHash) {
-    rows.addUnknown(keyHash);
-  }
-
-  /** Rows were written in other ways, but none that is pending. */
-  public void wroteUnknownRows() {
-    rows.addUnknownRows();
+  /** Rows were written in other ways, or made pending. */
+  public void wroteRows() {
+    wrote = true;
   }
 
   /** Pending rows, or the change log, were changed in other ways. */
@@ -245,25 +255,15 @@ public final class MergeState {
     covered = maxSeq;
   }
 
-  /** Runs the renumberings of an eviction. */
-  void evict(Runnable moves) {
-    long applied = covered;
-    covered = options.keeps(MergeRule.VERSIONS_FOLLOW_EVICTIONS) ? RenumberedRow.EVICTED : applied;
-    moves.run();
-    covered = applied;
-  }
-
   /** A pending row gets another key, or keeps it and may get other references. */
   void renumber(long from, long to, UnaryOperator<RowImage> change) {
     RenumberedRow step = new RenumberedRow(from, to, covered, change);
     renumbered.add(step);
     RenumberedRow earlier = arrived.remove(from);
     arrived.put(to, earlier == null ? step : earlier.then(step));
-    for (long keyHash : List.of(from, to)) {
-      invalid.add(keyHash);
-      rows.addUnknown(keyHash);
-    }
-    invalidates |= !options.keeps(MergeRule.RENUMBERING_SPARES_OTHERS);
+    invalid.add(from);
+    invalid.add(to);
+    wrote = true;
   }
 
   void foreignWrite() {
@@ -320,12 +320,12 @@ public final class MergeState {
           if (images != null) {
             images.committed(
                 new BeforeImages.Commit(
-                    state, policy, rows, lost, rebased, cancelled, renumbered, invalidates));
+                    state, policy, lost, rebased, cancelled, renumbered, invalidates));
           }
           return true;
         };
     // Otherwise the application need not wait for a capture that is under way.
-    boolean concerns = keepsAway || invalidates || !rows.isEmpty();
+    boolean concerns = keepsAway || invalidates || wrote;
     var unused =
         (images != null && images.isActive() && concerns) ? images.locked(both) : both.run();
   }

@@ -22,11 +22,14 @@ import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,11 +46,17 @@ final class SqliteMerging implements MergeTarget {
   private final SqliteForeignKeys foreignKeys;
   private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
 
-  /** By table, the ordered rows that are only in memory. */
+  /** By table, the ordered rows under pending keys that no other node has written. */
   private final Map<String, Remembered> remembered = new HashMap<>();
+
+  /** Hashes of the keys under which the mirror, read before the present entry, still has a row. */
+  private final Set<Long> vacated = new HashSet<>();
 
   private long covered;
   private long coveredNewest;
+
+  /** In an installation, this node's versions that the snapshot has, by key hash. */
+  private Optional<Map<Long, List<RowImage>>> sentEarlier = Optional.empty();
 
   private record Remembered(Map<RowKey, RowImage> rows, HiddenValues values) {}
 
@@ -159,8 +168,12 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public void evict(Runnable moves) {
-    state.evict(moves);
+  public void vacated(RowImage key) {
+    vacated.add(key.keyHash());
+  }
+
+  void entryApplied() {
+    vacated.clear();
   }
 
   private interface Question<T> {
@@ -168,7 +181,11 @@ final class SqliteMerging implements MergeTarget {
   }
 
   private <T> Optional<T> ask(Question<T> question) {
-    Optional<RememberedRows> rows = state.remembered();
+    return ask(covered, question);
+  }
+
+  private <T> Optional<T> ask(long ownSeq, Question<T> question) {
+    Optional<RememberedRows> rows = state.remembered(tx.appliedPosition(), ownSeq, vacated);
     return rows.isEmpty() ? Optional.empty() : in.open().get(READ, () -> question.to(rows.get()));
   }
 
@@ -205,16 +222,16 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public Optional<RowImage> ordered(ReplicaRow row) {
-    return shadowed(row).stream().findFirst().or(() -> inMemory(row, covered));
+    return shadowed(row).stream().findFirst().or(() -> beforeImage(row));
   }
 
-  private Optional<RowImage> inMemory(ReplicaRow row, long maxSeq) {
-    return isUntouched(row) ? recall(row, rows -> rows.at(row.image(), maxSeq)) : Optional.empty();
+  private Optional<RowImage> beforeImage(ReplicaRow row) {
+    return isUntouched(row) ? recall(row, rows -> rows.at(row.image(), covered)) : Optional.empty();
   }
 
   @Override
   public Optional<RowImage> seen(ReplicaRow row) {
-    return seenInFile(row).or(() -> inMemory(row, covered));
+    return seenInFile(row).or(() -> beforeImage(row));
   }
 
   private Optional<RowImage> seenInFile(ReplicaRow row) {
@@ -231,22 +248,49 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public void readOutbox(long maxSeq, BiFunction<RowImage, Long, RowImage> placed) {
+    sentEarlier =
+        ask(
+            applied,
+            rows ->
+                rows.sentEarlier(
+                    maxSeq,
+                    (sent, base) ->
+                        Optional.of(tx.row(placed.apply(sent, base)))
+                            .filter(row -> row.pending().orElse(0) > maxSeq)
+                            .map(ReplicaRow::image)));
+  }
+
+  @Override
   public Optional<RowImage> seenAfter(ReplicaRow row, long maxSeq) {
+    RowImage key = row.image();
     Optional<RowImage> kept = seenInFile(row);
-    if (kept.isEmpty()) {
-      long upTo = Math.max(applied, maxSeq);
-      return inMemory(row, upTo)
-          .or(
-              () ->
-                  state
-                      .renumbering(row.image().keyHash())
-                      .filter(
-                          moved -> isUntouched(row) && keeps(MergeRule.INSTALL_REBASES_RENUMBERED))
-                      .flatMap(moved -> ask(rows -> rows.at(row.image(), upTo, moved))));
+    if (kept.isPresent() ? maxSeq <= applied : !isUntouched(row)) {
+      return kept;
     }
-    return maxSeq <= applied
-        ? kept
-        : recall(row, rows -> rows.advance(kept.get(), applied, maxSeq));
+    if (state.isValid(key.keyHash())) {
+      return afterOwn(key, kept, maxSeq);
+    }
+    return state
+        .renumbering(key.keyHash())
+        .filter(moved -> kept.isEmpty() && keeps(MergeRule.INSTALL_REBASES_RENUMBERED))
+        .flatMap(
+            moved -> afterOwn(key.under(key.key(), moved.from()), kept, maxSeq).map(moved.change()))
+        .map(RowImage::content);
+  }
+
+  /** Versions that an earlier process has sent are only in the outbox. */
+  private Optional<RowImage> afterOwn(RowImage key, Optional<RowImage> seen, long maxSeq) {
+    long upTo = Math.max(applied, maxSeq);
+    return ask(
+        applied,
+        rows -> {
+          Optional<RowImage> known =
+              seen.isPresent() ? rows.advance(seen.get(), applied, upTo) : rows.at(key, upTo);
+          return known.isPresent() || sentEarlier.isEmpty()
+              ? known
+              : rows.replay(key, seen, sentEarlier.get().getOrDefault(key.keyHash(), List.of()));
+        });
   }
 
   @Override

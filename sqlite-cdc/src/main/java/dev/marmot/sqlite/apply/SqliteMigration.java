@@ -57,9 +57,11 @@ public final class SqliteMigration implements PreparedMigration {
   @Override
   public ApplyTransaction begin() {
     try {
+      side.scanLog();
       Optional<AppliedSchema> applied = schema.tryBegin();
       while (applied.isEmpty()) {
         schema.prepare();
+        side.scanLog();
         applied = schema.tryBegin();
       }
       if (schema.isOpen()) {

@@ -92,7 +92,7 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
   }
 
   @Override
-  public final void unhold() {
+  public void unhold() {
     if (in.kept().held().any()) {
       open.run("forget a rejected row", () -> in.kept().held().remove(image));
     }

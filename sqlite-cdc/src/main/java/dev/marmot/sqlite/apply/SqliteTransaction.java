@@ -129,6 +129,11 @@ public final class SqliteTransaction implements ApplyTransaction {
   @Override
   public void writeAhead(List<ReplicaRow> plain) {
     if (side.watcher() == null) { // else each row is read before it is written
+      for (ReplicaRow row : plain) {
+        if (row instanceof TableRow stored) {
+          stored.keepFormer();
+        }
+      }
       int written = open.get("write rows", () -> NeighbourRows.write(plain));
       neighbours += written;
       others += plain.size() - written;
@@ -368,6 +373,12 @@ public final class SqliteTransaction implements ApplyTransaction {
   public void position(long newTerm, long index) {
     next.term = newTerm;
     next.position = index;
+    merging.entryApplied();
+  }
+
+  /** All entries up to it are applied. */
+  long appliedPosition() {
+    return next.position;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
@@ -179,6 +180,7 @@ final class TableRow extends SqliteRow {
       return WriteResult.Stored.STORED;
     }
     open.check("write a row");
+    keepFormer();
     StoredRow vacated = in.vacated().remove(key());
     StoredRow before = before(vacated);
     try { // no lambda for each row: Java's first compiler makes them slowly
@@ -187,8 +189,6 @@ final class TableRow extends SqliteRow {
       WriteResult result = table.write(image(), vacated);
       if (result instanceof WriteResult.Stored) {
         in.side().merging().wrote(image());
-      } else {
-        in.side().merging().wroteUnknown(image().keyHash());
       }
       tell(before);
       return result;
@@ -223,6 +223,7 @@ final class TableRow extends SqliteRow {
   }
 
   private void remove() {
+    keepFormer();
     open.judge(
         "delete from table " + table.schema().name(),
         () -> {
@@ -394,15 +395,44 @@ final class TableRow extends SqliteRow {
 
   @Override
   public void hold(int origin, String reason) {
+    keepFormer();
     super.hold(origin, reason);
     putBack();
+  }
+
+  @Override
+  public void unhold() {
+    if (in.side().formerRows() != null && held().isPresent()) {
+      keepFormer();
+    }
+    super.unhold();
+  }
+
+  /** Call before the ordered row changes, so that a mirror can keep it. */
+  void keepFormer() {
+    FormerRowWatcher watcher = in.side().formerRows();
+    if (watcher != null
+        && values != null
+        && (table.documents().isEmpty() || !in.side().merging().leftOut().isEmpty())) {
+      Optional<Held> rejected = held();
+      StoredRow row = rejected.isPresent() ? null : find();
+      RowImage ordered =
+          rejected.isPresent()
+              ? rejected.get().image()
+              : row == null ? image().keyOnly() : table.image(row, image());
+      try {
+        watcher.replacing(ordered, row == null || row.whole());
+      } catch (SQLException e) {
+        throw open.failed(SqliteReplicationException.cannot("keep a former row", e));
+      }
+    }
   }
 
   private void putBack() {
     in.read().forget(key());
     StoredRow room = in.vacated().remove(key());
     if (room != null) {
-      in.side().merging().wroteUnknown(image().keyHash());
+
       open.run("put a row back", () -> table.putBack(room));
     }
   }

@@ -36,6 +36,9 @@ public final class WriteSide implements AutoCloseable {
   /** An application that writes faster than its log can be read must not stop applying. */
   private static final int MOST_LOCKS = 10;
 
+  /** Fewer rows of the change log are not worth a read transaction before the write lock. */
+  private static final long FEW_ROWS = 50;
+
   private final Connection connection;
   private final Query beginImmediate;
   private final TriggerGuard guard;
@@ -66,6 +69,7 @@ public final class WriteSide implements AutoCloseable {
 
   private @Nullable OwnCommits ownCommits;
   private @Nullable RowWatcher watcher;
+  private @Nullable FormerRowWatcher formerRows;
   private @Nullable ContestedKeys contested;
   private @Nullable ContestedKeys contestedLater;
   private @Nullable MigrationState migration;
@@ -155,6 +159,14 @@ public final class WriteSide implements AutoCloseable {
   /** Call for the application's file; nothing watches the commits of a copy. */
   public void commitThrough(OwnCommits watched) {
     ownCommits = watched;
+  }
+
+  public void watchFormerRows(@Nullable FormerRowWatcher rows) {
+    formerRows = rows;
+  }
+
+  @Nullable FormerRowWatcher formerRows() {
+    return formerRows;
   }
 
   @Nullable RowWatcher watcher() {
@@ -289,7 +301,9 @@ public final class WriteSide implements AutoCloseable {
       if (!later) {
         seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, newestSeq.number(0)));
       }
-      settled.catchUp(newestSeq.number(0));
+      long logged = newestSeq.number(0);
+      merging.scanAhead(logged, FEW_ROWS);
+      settled.catchUp(logged);
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
       newest = newestSeq.number(0);
@@ -320,6 +334,14 @@ public final class WriteSide implements AutoCloseable {
     kept.begin();
     settings.begin();
     keys.begin();
+  }
+
+  /** Call before a schema change, whose transaction reads no pending key's history. */
+  void scanLog() throws SQLException {
+    if (merging.isActive()) {
+      refresh();
+      merging.scanAhead(newestSeq.number(0), 0);
+    }
   }
 
   /** The next {@link #begin} continues the open transaction, which has changed the schema. */

@@ -35,6 +35,12 @@ import org.slf4j.LoggerFactory;
  * the position.
  */
 public final class BookkeepingMemory {
+  /** A key of {@link #meta}: the rows are not those of the position. */
+  public static final String MUST_INSTALL = "must_install";
+
+  /** Another: the position of the earliest snapshot that completes a rollback. */
+  public static final String ROLLBACK = "rollback";
+
   private static final Logger log = LoggerFactory.getLogger(BookkeepingMemory.class);
 
   private final Map<String, String> meta = new ConcurrentHashMap<>();
@@ -322,5 +328,10 @@ public final class BookkeepingMemory {
       }
       HashTable.invalidate(connection);
     }
+  }
+
+  /** Whether rows may differ from the order log without being pending. */
+  public boolean awaitsSnapshot() {
+    return meta(MUST_INSTALL).isPresent() || meta(ROLLBACK).isPresent();
   }
 }

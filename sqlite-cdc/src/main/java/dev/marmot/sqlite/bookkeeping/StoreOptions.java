@@ -35,6 +35,7 @@ import java.util.function.Supplier;
  *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
  * @param separateUnique whether all members merge the columns of UNIQUE indexes one by one
  * @param schema how changes of the schema replicate; empty: they are made on each node by hand
+ * @param historyBytes heap for pending keys and their versions in flight; the rest waits on disk
  * @param leftOut empty, except in the simulation
  */
 public record StoreOptions(
@@ -50,6 +51,7 @@ public record StoreOptions(
     BooleanSupplier keepBoth,
     BooleanSupplier separateUnique,
     Optional<SchemaPace> schema,
+    long historyBytes,
     Set<MergeRule> leftOut) {
   /** Most rows of the conflict log unless set otherwise. */
   public static final int DEFAULT_CONFLICT_ROWS = SharedOptions.DEFAULT.conflictRows();
@@ -85,6 +87,7 @@ public record StoreOptions(
         () -> false,
         () -> true,
         Optional.empty(),
+        Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
         Set.of());
   }
 
@@ -160,6 +163,10 @@ public record StoreOptions(
     return leftOut.isEmpty() || !leftOut.contains(rule);
   }
 
+  public StoreOptions withHistoryBytes(long bytes) {
+    return with(next -> next.historyBytes = bytes);
+  }
+
   /** For the simulation. */
   public StoreOptions without(Set<MergeRule> rules) {
     return with(next -> next.leftOut = Set.copyOf(rules));
@@ -193,6 +200,7 @@ public record StoreOptions(
         next.keepBoth,
         next.separateUnique,
         next.schema,
+        next.historyBytes,
         next.leftOut);
   }
 
@@ -207,6 +215,7 @@ public record StoreOptions(
     private BooleanSupplier keepBoth = keepBoth();
     private BooleanSupplier separateUnique = separateUnique();
     private Optional<SchemaPace> schema = schema();
+    private long historyBytes = historyBytes();
     private Set<MergeRule> leftOut = leftOut();
   }
 }

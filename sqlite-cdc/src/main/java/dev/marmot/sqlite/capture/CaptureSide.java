@@ -204,7 +204,7 @@ public final class CaptureSide implements AutoCloseable {
       long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
     beginLogged();
     try {
-      if (!tracker.isKnown()) {
+      if (!tracker.isKnown() || beforeImages.awaitsMirror(base.number(-1))) {
         return Optional.empty();
       }
       Optional<CapturedChanges> read =

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.feed;
 
+import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.FeedStore;
 import dev.marmot.sqlite.Migration;
@@ -16,7 +17,13 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
+import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.ddl.state.KnownFile;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.patch.FormerRows;
+import dev.marmot.sqlite.patch.MirrorRows;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -28,12 +35,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.IdentityHashMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A second copy of the rows, which has exactly what the order log says, with the spool of what
- * changed in it (docs/internals/feed.md#the-mirror). Confined to one thread; others use a {@link
- * MirrorReader}.
+ * changed in it (docs/internals/merging.md#the-mirror). Each commit is durable. Confined to one
+ * thread; others use a {@link MirrorReader}.
  */
 public final class Mirror implements FeedStore, AutoCloseable {
   private static final int CACHE_KIB = 16 << 10;
@@ -43,27 +51,36 @@ public final class Mirror implements FeedStore, AutoCloseable {
   private final Connection connection;
 
   private final Spool spool;
-  private final WalSync wal;
+  private final FormerRows former;
+  private final Path file;
+  private final StoreOptions options;
   private final IdentityHashMap<TableSchema, TableShape> shapes = new IdentityHashMap<>();
   private final IdentityHashMap<TableSchema, Boolean> counted = new IdentityHashMap<>();
   private PieceCutter cutter;
+  private boolean feeding;
+  private boolean keepsFormerRows;
 
   private Mirror(Path file, Connection connection, StoreOptions options) throws SQLException {
     Statements.execute(connection, "PRAGMA main.journal_mode=WAL");
     Statements.execute(connection, "PRAGMA main.journal_size_limit=" + WAL_BYTES);
     Spool.create(connection);
+    FormerRows.create(connection);
+    this.file = file;
+    this.options = options;
     this.connection = connection;
 
     this.copy = OrderedCopy.on(connection, options);
     this.spool = new Spool(connection, options.clock());
-    this.wal = new WalSync(Path.of(file + "-wal"));
-    this.cutter = new PieceCutter(-1, 0, 0, spool::add);
+    this.former = new FormerRows(connection);
+    former.forEachUnknown(copy.store().unknown()::add);
+    this.cutter = new PieceCutter(-1, 0, 0, this::spool);
     Statements.execute(connection, "PRAGMA main.cache_size=-" + CACHE_KIB);
-    copy.side().watch(this::changed);
+    Statements.execute(connection, "PRAGMA main.synchronous=FULL");
+    keepFormerRows(true);
   }
 
   /**
-   * Opens a mirror, or makes one of a sealed snapshot.
+   * Opens a mirror, or makes one of a sealed snapshot. Call {@link #feed} next.
    *
    * @param options of the file that it mirrors, in which schema changes replicate
    */
@@ -81,9 +98,69 @@ public final class Mirror implements FeedStore, AutoCloseable {
     }
   }
 
-  /** From now on the spool gets no rows. */
-  public void withoutSpool() {
-    copy.side().watch(null);
+  /** Notes in a sealed copy which keys lack their ordered rows, before it is opened. */
+  public static void noteUnknown(Path file, Set<Long> keyHashes) {
+    try (Connection copy = OrderedCopy.connect(file)) {
+      Statements.execute(copy, "BEGIN");
+      FormerRows.create(copy);
+      FormerRows rows = new FormerRows(copy);
+      for (long keyHash : keyHashes) {
+        rows.addUnknown(keyHash);
+      }
+      Statements.execute(copy, "COMMIT");
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("make a mirror of " + file, e);
+    }
+  }
+
+  /** How many keys still lack their ordered rows. */
+  public int unknownRows() {
+    return copy.store().unknown().size();
+  }
+
+  /** Whether the spool gets the changes. It loses what it has when that ends. */
+  public void feed(boolean wanted) {
+    feeding =
+        transact(
+            "write the spool of the feed",
+            () -> {
+              spool.enable(wanted);
+              return wanted;
+            });
+    copy.side().watch(wanted ? this::changed : null);
+  }
+
+  private void spool(FeedPiece piece) {
+    if (feeding) {
+      spool.add(piece);
+    }
+  }
+
+  /** Whether earlier positions stay readable until {@link #forgetUpTo}. */
+  public void keepFormerRows(boolean wanted) {
+    keepsFormerRows = wanted || unknownRows() > 0;
+    copy.side().watchFormerRows(keepsFormerRows ? this::replacing : null);
+  }
+
+  private void replacing(RowImage row, boolean whole) throws SQLException {
+    if (unknownRows() > 0 && copy.store().unknown().remove(row.keyHash())) {
+      former.knownFrom(row.keyHash(), cutter.position());
+    } else if (whole) {
+      former.add(row, cutter.position());
+    } else {
+      former.addUnreadable(row.keyHash(), cutter.position());
+    }
+  }
+
+  /** The application's file never stands before this position again. */
+  public void forgetUpTo(long position) {
+    var unused =
+        transact(
+            "trim the mirror",
+            () -> {
+              former.trim(position);
+              return true;
+            });
   }
 
   /** Makes a snapshot of a mirror that another thread is writing. */
@@ -106,7 +183,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
   @Override
   public void begin(long position, int origin, long millis) {
-    cutter = new PieceCutter(position, origin, millis, spool::add);
+    cutter = new PieceCutter(position, origin, millis, this::spool);
   }
 
   private void changed(
@@ -142,8 +219,15 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
   @Override
   public void end() {
-    if (cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position())) {
+    if (feeding && (cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position()))) {
       cutter.end();
+    }
+    try {
+      if (!keepsFormerRows) {
+        former.raiseFloor(cutter.position());
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("write the mirror", e);
     }
   }
 
@@ -153,7 +237,37 @@ public final class Mirror implements FeedStore, AutoCloseable {
     shapes.clear();
     counted.clear();
     begin(changes.position(), changes.origin(), millis);
+    if (keepsFormerRows) {
+      var unused =
+          transact(
+              "keep the former rows",
+              () -> {
+                keepConverted(changes);
+                return true;
+              });
+    }
     return copy.store().prepare(migration).reportingTo(applied -> note(changes, applied));
+  }
+
+  /** Keeps the rows of the tables whose former values a schema change destroys. */
+  private void keepConverted(OrderedSchema changes) throws SQLException {
+    KnownFile known = SchemaMemory.ofSnapshot(connection);
+    for (MigratedTable next : known.behind(changes).tables().values()) {
+      MigratedTable table = known.schema().tables().getOrDefault(next.id(), next);
+      if (!table.equals(next)
+          && (table.columns().stream().anyMatch(it -> next.column(it.id()).isEmpty())
+              || !ColumnDeclarations.converted(table, next).isEmpty())) {
+        try (MirrorRows rows = MirrorRows.open(file, options)) {
+          rows.forEach(
+              table.id(),
+              replica().state().position(),
+              row -> {
+                replacing(row, true);
+                return true;
+              });
+        }
+      }
+    }
   }
 
   /** A consumer must be rid of the rows that the new schema refuses before it makes the change. */
@@ -163,6 +277,13 @@ public final class Mirror implements FeedStore, AutoCloseable {
     if (after.version() != before.version()) {
       applied.rows().all().forEach(row -> cutter.add(new RowChange('d', row, row.keyOnly())));
       cutter.schema(changes.changes(), before, after);
+      try {
+        for (RowImage row : applied.rows().all()) {
+          replacing(row, true);
+        }
+      } catch (SQLException e) {
+        throw SqliteReplicationException.cannot("keep the former rows", e);
+      }
     } else {
       cutter.indexes(
           changes.changes().stream().filter(part -> !part.getSearchIndexes().isEmpty()).toList());
@@ -179,9 +300,9 @@ public final class Mirror implements FeedStore, AutoCloseable {
         });
   }
 
-  /** Makes what is committed survive a power loss. */
+  /** Makes a commit durable whose process was killed before its sync. */
   public void sync() throws IOException {
-    wal.sync();
+    new WalSync(Path.of(file + "-wal")).sync();
   }
 
   private <T> T transact(String what, Waiting.Action<T> action) {

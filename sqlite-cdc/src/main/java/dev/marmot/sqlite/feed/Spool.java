@@ -43,6 +43,19 @@ final class Spool {
         "CREATE TABLE IF NOT EXISTS __marmot__feed_floor AS SELECT position FROM __marmot_state");
   }
 
+  /** Begins at the mirror's position unless it has begun, or ends. In a transaction. */
+  void enable(boolean enabled) throws SQLException {
+    String floor = "UPDATE __marmot__feed_floor SET position=";
+    if (enabled) {
+      Statements.execute(
+          connection,
+          floor + "(SELECT position FROM __marmot_state) WHERE position=" + Long.MAX_VALUE);
+    } else {
+      Statements.execute(connection, floor + Long.MAX_VALUE);
+      Statements.execute(connection, "DELETE FROM __marmot__feed");
+    }
+  }
+
   void add(FeedPiece piece) {
     try {
       add.bind(1, piece.getPosition())

@@ -60,6 +60,9 @@ public final class HookSql {
   /** The {@code mark} of a row up to which the writes of its key are lost. */
   public static final String LOST_MARK = "(mark&4294967295)-" + 2 * DELETED;
 
+  /** The same for a new row of the log: the row under its key is based on no earlier one. */
+  public static final String REPLACED_MARK = "(random()&4294967295)-" + 2 * DELETED;
+
   public static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
 
   /** The {@code mark} of a repair. Format 3 reads it as that of an ordinary write. */

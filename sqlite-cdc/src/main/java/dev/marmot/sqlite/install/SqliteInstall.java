@@ -198,7 +198,7 @@ public final class SqliteInstall implements InstallTransaction {
         () -> {
           differences.take("__marmot_held", "tbl,k,origin,reason,time,image");
           side.kept().held().look();
-          side.merging().wroteUnknownRows();
+          side.merging().wroteRows();
           List<Held> newest = side.kept().held().before(Long.MAX_VALUE, 1);
           pending.forgetOthers();
           List<TableDifference> tables = new ArrayList<>(differences.tables());

@@ -19,6 +19,9 @@ import java.util.Optional;
  * to the thread of its connection.
  */
 public final class HiddenRows implements AutoCloseable {
+  /** Of the stored images that {@link #of} reads, since a backlog can shadow any number. */
+  private static final long MAX_READ_BYTES = 8 << 20;
+
   private final Query one;
   private final Query all;
   private final Query ofTable;
@@ -72,7 +75,7 @@ public final class HiddenRows implements AutoCloseable {
     return any ? images(all) : List.of();
   }
 
-  /** Those of one table; read once in a transaction. */
+  /** Those of one table, up to a limit; read once in a transaction. */
   public Map<RowKey, RowImage> of(String table) throws SQLException {
     if (!any) {
       return Map.of();
@@ -81,9 +84,16 @@ public final class HiddenRows implements AutoCloseable {
     Map<RowKey, RowImage> known = read.get(name);
     if (known == null) {
       Map<RowKey, RowImage> found = new LinkedHashMap<>();
+      long[] bytes = {0};
       ofTable
           .bind(1, name)
-          .forEach(row -> found.put(new RowKey(name, row.bytes(0)), Images.of(row.bytes(1))));
+          .whileTrue(
+              row -> {
+                byte[] image = row.bytes(1);
+                found.put(new RowKey(name, row.bytes(0)), Images.of(image));
+                bytes[0] += image.length;
+                return bytes[0] < MAX_READ_BYTES;
+              });
       read.put(name, found);
       known = found;
     }

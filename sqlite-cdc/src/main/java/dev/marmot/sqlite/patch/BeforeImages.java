@@ -5,10 +5,8 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Waiting;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -17,25 +15,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * What the pending rows of a file were before the application changed them
- * (docs/internals/merging.md#before-images). It is a cache: without it, rows are sent whole.
- * Thread-safe.
+ * What the pending rows of a file were before the application changed them: their versions in
+ * flight, or else their rows in the mirror (docs/internals/merging.md#before-images). Thread-safe.
  *
- * <p>Its lock makes the memory fit what a transaction reads: captures and moves of the read
- * snapshot hold it from before their first read, and the applier while it commits rows. Whoever
- * holds it never waits for SQLite's write lock.
+ * <p>Its lock makes the versions fit what a transaction reads: a capture holds it from before its
+ * first read, and the applier while it commits rows. Whoever holds it never waits for SQLite's
+ * write lock.
  */
-public final class BeforeImages {
-  private static final long MOST_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
+public final class BeforeImages implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(BeforeImages.class);
+
   private static final long WRITERS_MATTER_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final StoreOptions options;
   private final PendingVersions versions;
-  private final PinnedRows pinned;
+
   private final AtomicLong fallbacks = new AtomicLong();
+  private volatile MirrorLink mirror;
   private volatile MergePolicy policy;
   private volatile BooleanSupplier allowed = () -> false;
   private volatile BooleanSupplier adding = () -> false;
@@ -46,17 +47,31 @@ public final class BeforeImages {
   private boolean sending;
   private boolean oneWriter;
 
-  public BeforeImages(StoreOptions options, MergePolicy policy, ReplicaState state) {
-    this(options, policy, state, MOST_BYTES);
-  }
-
-  BeforeImages(StoreOptions options, MergePolicy policy, ReplicaState state, long mostBytes) {
+  /**
+   * @param newest row of the change log
+   */
+  public BeforeImages(StoreOptions options, MergePolicy policy, ReplicaState state, long newest) {
+    this.mirror = new MirrorLink(options, position -> false);
     this.options = options;
     this.policy = policy;
     this.oneWriter = state.writers().hasOneWriter();
-    this.versions = new PendingVersions(state.newestOwnSeq(), mostBytes);
+    this.versions =
+        new PendingVersions(state.newestOwnSeq(), newest, options.historyBytes(), () -> mirror);
     this.versions.ordered(state.newestOwnSeq(), state.newestSeenOwnSeq());
-    this.pinned = new PinnedRows(options, versions);
+  }
+
+  /** Call before anything is captured. */
+  public void use(MirrorLink link) {
+    mirror = link;
+  }
+
+  public MirrorLink mirror() {
+    return mirror;
+  }
+
+  /** Whether a capture at this position has to wait for the mirror. */
+  public boolean awaitsMirror(long position) {
+    return active && mirror.isAwaitedAt(position);
   }
 
   public void lock() {
@@ -66,6 +81,7 @@ public final class BeforeImages {
   public void unlock() {
     scanned = versions.scanned();
     bytes = versions.bytes();
+    mirror.release();
     lock.unlock();
   }
 
@@ -80,7 +96,8 @@ public final class BeforeImages {
     }
   }
 
-  private void change(Runnable change) {
+  /** The same without a result. */
+  public void change(Runnable change) {
     lock();
     try {
       change.run();
@@ -123,16 +140,14 @@ public final class BeforeImages {
     return fallbacks.get();
   }
 
-  /** About how much heap the before-images take. */
+  /** About how much heap the pending keys and their versions in flight take. */
   public long bytes() {
     return bytes;
   }
 
   /** Whether a gap in the read snapshot would cost more than taking the write lock for a moment. */
   public boolean needsHandover() {
-    return active
-        && (policy.has(PolicyRule.Kind.COUNTER)
-            || System.nanoTime() - foreignNanos < WRITERS_MATTER_NANOS);
+    return active && System.nanoTime() - foreignNanos < WRITERS_MATTER_NANOS;
   }
 
   /** Another node writes, too. */
@@ -140,49 +155,17 @@ public final class BeforeImages {
     foreignNanos = System.nanoTime();
   }
 
-  /**
-   * The read snapshot moves on. Call under the lock, while the former one is still held.
-   *
-   * @param next has begun its snapshot under the lock
-   */
-  public void pinMoves(SnapshotReader next, long cookie) throws SQLException {
-    if (active) {
-      long newest = next.newestSeq();
-      if (newest > versions.scanned()) {
-        if (!options.keeps(MergeRule.PIN_BEFORE_FIRST_WRITE)) {
-          pinned.hold(next, cookie, newest);
-        }
-        versions.scan(pinned.view(next, cookie), newest, policy, pinned);
-      }
-      pinned.hold(next, cookie, newest);
-    }
+  /** How many rows up to this one {@link #scan} has yet to read. */
+  public long unscanned(long newest) {
+    return active ? newest - scanned : 0;
   }
 
-  /** The same without a former one, and under a schema whose tables may not be identified yet. */
-  public void pinBegins(SnapshotReader first, long cookie) throws SQLException {
-    pinned.holdUnidentified(first, cookie, first.newestSeq());
-  }
-
-  /**
-   * Whether the read snapshot has to move on before the writes up to this change log row are
-   * applied.
-   */
-  public boolean pinIsBefore(long seq) throws SQLException {
-    return locked(() -> pinned.isBefore(seq));
-  }
-
-  /** Call before the read snapshot ends without a successor. */
-  public void pinEnds() {
-    change(pinned::release);
-  }
-
-  /** Reads the log as far as a transaction sees it; that holds this lock or SQLite's write lock. */
+  /** Reads the log as far as a transaction sees it; that holds this lock, or is the applier's. */
   public void scan(LogView view, long newest) throws SQLException {
     if (active && newest > scanned) {
       locked(
           () -> {
-            pinned.offer(view.schema());
-            versions.scan(view, newest, policy, pinned);
+            versions.scan(view, newest, policy);
             return true;
           });
     }
@@ -202,37 +185,21 @@ public final class BeforeImages {
       return captured;
     }
     RowEdits edits =
-        new RowEdits(
-            versions, policy, options, shadowed, allowed.getAsBoolean(), adding.getAsBoolean());
+        new RowEdits(this, versions, shadowed, allowed.getAsBoolean(), captured.base());
     List<RowImage> rows = edits.describe(view, afterSeq, captured.rows());
     fallbacks.addAndGet(edits.fallbacks());
     return captured.withRows(rows);
   }
 
-  /** The memory as the applier sees it through its connection. */
-  public RememberedRows remembered(LogView view) {
-    return new RememberedRows(this, versions, view);
-  }
-
   /**
-   * The ordered rows under the pending keys of a read transaction, where no other node has written
-   * them.
+   * The versions as the applier sees them through its connection.
    *
-   * @param begin begins that transaction on the connection, and gives its schema cookie
+   * @param position up to which its transaction has applied all entries
+   * @param ownSeq the same for this node's change sets
    */
-  public Map<Long, RowImage> orderedRows(Connection connection, Waiting.Action<Long> begin)
-      throws SQLException {
-    return locked(
-        () -> {
-          long cookie = begin.run();
-          if (!active || !options.keeps(MergeRule.DONOR_KEEPS_BEFORE_IMAGES)) {
-            return Map.of();
-          }
-          SnapshotReader reader = new SnapshotReader(connection);
-          LogView view = pinned.view(reader, cookie);
-          versions.scan(view, reader.newestSeq(), policy, pinned);
-          return remembered(view).all(Bookkeeping.load(connection).newestOwnSeq());
-        });
+  public RememberedRows remembered(LogView view, long position, long ownSeq, Set<Long> vacated) {
+    return new RememberedRows(
+        this, versions, view, new PendingVersions.Base(position, ownSeq, vacated));
   }
 
   /**
@@ -247,7 +214,6 @@ public final class BeforeImages {
   public record Commit(
       ReplicaState state,
       MergePolicy policy,
-      AppliedRows rows,
       Set<Long> lost,
       Set<Long> rebased,
       Map<Long, Long> cancelled,
@@ -258,41 +224,57 @@ public final class BeforeImages {
   public void committed(Commit commit) {
     change(
         () -> {
-          long ownSeq = commit.state().newestOwnSeq();
-          versions.applied(ownSeq);
-          versions.ordered(ownSeq, commit.state().newestSeenOwnSeq());
-          noteChanges(commit);
-          if (!commit.renumbered().isEmpty()) {
-            versions.follow(commit.renumbered(), options.keeps(MergeRule.VERSIONS_FOLLOW_MOVES));
-            noteChanges(commit); // it may name a row by either key
-          }
-          pinned.override(commit.rows(), ownSeq);
-          if (commit.invalidates()) {
-            restart();
+          try {
+            advance(commit);
+          } catch (SQLException e) {
+            log.atWarn()
+                .setCause(e)
+                .log("versions in flight forgotten; check the space for temporary files");
+            versions.restart();
           }
           follow(commit.policy(), commit.state().writers().hasOneWriter());
         });
   }
 
-  private void noteChanges(Commit commit) {
-    commit.lost().forEach(versions::forget);
-    commit.rebased().forEach(versions::rebased);
-    commit.cancelled().forEach(versions::cancelled);
+  private void advance(Commit commit) throws SQLException {
+    long ownSeq = commit.state().newestOwnSeq();
+    versions.applied(ownSeq);
+    versions.ordered(ownSeq, commit.state().newestSeenOwnSeq());
+    noteChanges(commit);
+    if (!commit.renumbered().isEmpty()) {
+      versions.follow(commit.renumbered(), options.keeps(MergeRule.VERSIONS_FOLLOW_MOVES));
+      noteChanges(commit); // it may name a row by either key
+    }
+    if (commit.invalidates()) {
+      versions.restart();
+    }
+  }
+
+  private void noteChanges(Commit commit) throws SQLException {
+    for (long key : commit.lost()) {
+      versions.forget(key);
+    }
+    for (long key : commit.rebased()) {
+      versions.rebased(key);
+    }
+    for (Map.Entry<Long, Long> key : commit.cancelled().entrySet()) {
+      versions.cancelled(key.getKey(), key.getValue());
+    }
   }
 
   @SuppressWarnings("ReferenceEquality") // each change makes another object
   private void follow(MergePolicy next, boolean hasOneWriter) {
     boolean merges = sending && !hasOneWriter && next.has(PolicyRule.Kind.MERGE);
     if (merges != active || (next != policy && !next.hasModesOf(policy))) {
-      restart();
+      versions.restart();
     }
     policy = next;
     oneWriter = hasOneWriter;
     active = merges;
   }
 
-  private void restart() {
-    versions.restart();
-    pinned.release();
+  @Override
+  public void close() {
+    change(versions::restart);
   }
 }

@@ -40,7 +40,7 @@ final class Increments {
     }
   }
 
-  private final Deque<Update> updates = new ArrayDeque<>();
+  private final Deque<Update> updates = new ArrayDeque<>(1);
 
   /** The differences of all writes after this change log row are known. */
   private long knownAfter;

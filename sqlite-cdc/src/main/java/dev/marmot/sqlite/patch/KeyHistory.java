@@ -6,6 +6,9 @@ import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.hooks.IncrementSql;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -13,13 +16,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of one pending row that are not in the file any more: the one before its first
- * pending write, and those that were captured since. Null stands for a version that is not known.
- * Guarded by the lock of {@link BeforeImages}.
+ * What the change log says of one pending key, and its versions in flight. Null stands for a
+ * version that is not known. Guarded by the lock of {@link BeforeImages}.
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 160;
+  private static final int KEY_BYTES = 200;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -35,10 +37,6 @@ final class KeyHistory {
     }
   }
 
-  // Its neighbours in the HistoryQueue.
-  @Nullable KeyHistory earlier;
-  @Nullable KeyHistory later;
-
   /** As the last caller sees it, whose schema change may yet be rolled back. */
   private TrackedTable table;
 
@@ -46,12 +44,12 @@ final class KeyHistory {
   private TrackedTable packedAs;
 
   private long keyHash;
-  private byte @Nullable [] before;
+  private byte[] key;
 
-  /** The before-image has an earlier process's writes up to this change log row; 0 for none. */
-  private long inherited;
+  /** Whether no row can have been there before the first write. */
+  private boolean created;
 
-  private long bytes = KEY_BYTES;
+  private long bytes;
   private long oldest;
   private long newest;
   private boolean deleted;
@@ -59,12 +57,7 @@ final class KeyHistory {
   /** The newest change set whose version was forgotten; it may still be on its way. */
   private long forgottenUpTo;
 
-  // The captured versions. A bulk write has one for each key, and that one needs no objects.
-  private List<Sent> several = List.of();
-  private boolean hasOne;
-  private long oneMaxSeq;
-  private long oneUpTo;
-  private byte @Nullable [] oneImage;
+  private List<Sent> sent = List.of();
 
   // Change log rows; 0 for none.
   private long insert;
@@ -73,31 +66,18 @@ final class KeyHistory {
   private long write;
   private long update;
 
-  /** Only of a row whose before-image was not known from the start. */
+  /** Since this one, the local row is not based on the ordered row. */
+  private long detached;
+
+  /** For the case that the mirror lacks the row. */
   private @Nullable Increments increments;
 
-  KeyHistory(TrackedTable table, long keyHash, @Nullable RowImage before) {
+  KeyHistory(TrackedTable table, RowImage key, boolean created) {
     this.table = table;
     this.packedAs = table;
-    this.keyHash = keyHash;
-    this.before = pack(before);
-    bytes += bytes(this.before);
-  }
-
-  private List<Sent> versions() {
-    return hasOne ? List.of(new Sent(oneMaxSeq, oneUpTo, oneImage)) : several;
-  }
-
-  private void keep(List<Sent> versions) {
-    hasOne = versions.size() == 1;
-    several = hasOne ? List.of() : versions;
-    oneImage = null;
-    if (hasOne) {
-      Sent one = versions.get(0);
-      oneMaxSeq = one.maxSeq();
-      oneUpTo = one.upTo();
-      oneImage = one.image();
-    }
+    this.keyHash = key.keyHash();
+    this.key = PackedRows.pack(key);
+    this.created = created;
   }
 
   private static byte @Nullable [] pack(@Nullable RowImage image) {
@@ -109,14 +89,8 @@ final class KeyHistory {
     if (image == null) {
       return null;
     }
-    return table == packedAs ? asPacked(image) : table.fitted(asPacked(image));
-  }
-
-  private RowImage asPacked(byte[] image) {
     RowImage row = PackedRows.unpack(image, packedAs.shape(), keyHash);
-    return PackedRows.hasOnlyChanges(image)
-        ? PackedRows.complete(row, asPacked(Objects.requireNonNull(before)))
-        : row;
+    return table == packedAs ? row : table.fitted(row);
   }
 
   private static long bytes(byte @Nullable [] image) {
@@ -131,8 +105,26 @@ final class KeyHistory {
     return table;
   }
 
+  TrackedTable packedAs() {
+    return packedAs;
+  }
+
+  /** A tombstone. */
+  RowImage key() {
+    return PackedRows.unpack(key, table.shape(), keyHash);
+  }
+
+  /** As of the last {@link #countBytes}. */
   long bytes() {
-    return bytes + (increments == null ? 0 : increments.bytes());
+    return bytes;
+  }
+
+  long countBytes() {
+    bytes = KEY_BYTES + bytes(key) + (increments == null ? 0 : increments.bytes());
+    for (Sent version : sent) {
+      bytes += VERSION_BYTES + bytes(version.image());
+    }
+    return bytes;
   }
 
   long oldest() {
@@ -155,9 +147,10 @@ final class KeyHistory {
 
   /** The next change log row of the key. */
   void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {
+    oldest = oldest == 0 ? seq : oldest;
+    newest = seq;
     if (effect == ChangeLog.Effect.LOST) {
       forgetWrites();
-      write = seq;
     } else if (cause.resent() || cause.withdrawn()) {
       resend = seq;
       write = seq;
@@ -173,26 +166,11 @@ final class KeyHistory {
     if (effect != ChangeLog.Effect.UNKNOWN) {
       update = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate() ? seq : 0;
     }
-    oldest = oldest == 0 ? seq : oldest;
-    newest = seq;
   }
 
   /** Whether the triggers that have logged its first write are still those of its table. */
   boolean keptItsTriggers() {
     return table.schema().id() == packedAs.schema().id();
-  }
-
-  /** Whether it has writes, and no version from before any of them. */
-  boolean lacksBeforeImage() {
-    return before == null && inherited == 0 && newest > 0;
-  }
-
-  /** The row as the writes so far have left it. Later ones are patches once these are ordered. */
-  void inherit(@Nullable RowImage row) {
-    repack(UnaryOperator.identity());
-    before = pack(row);
-    inherited = newest;
-    count();
   }
 
   /** Keeps the increments of the writes after this change log row from now on. */
@@ -224,7 +202,7 @@ final class KeyHistory {
     if (increments == null || row.tombstone() || !row.shape().equals(table.shape())) {
       return null;
     }
-    List<Sent> sent = versions();
+
     int last = lastIndex(sent, maxSeq);
     return increments.subtract(
         row,
@@ -239,35 +217,19 @@ final class KeyHistory {
     table = declared;
   }
 
-  /**
-   * Gives the new keys to the versions, as all nodes do when these are ordered.
-   *
-   * @return false if a version that was ordered before has an old key; nothing is changed then
-   */
-  boolean follow(RenumberedRow row) {
-    if (!canFollow(row)) {
-      return false;
-    }
+  /** Gives the new keys to the versions, as all nodes do when these are ordered. */
+  void follow(RenumberedRow row) {
+    replace(
+        it -> it.maxSeq() <= row.covered() && row.changes(unpack(it.image())) ? it.unknown() : it);
     repack(row.change());
+    key = PackedRows.pack(row.change().apply(key()));
     keyHash = row.to();
-    return true;
-  }
-
-  boolean canFollow(RenumberedRow row) {
-    return (row.covered() == RenumberedRow.EVICTED || !isChanged(unpack(before), row))
-        && versions().stream()
-            .noneMatch(it -> it.maxSeq() <= row.covered() && isChanged(unpack(it.image()), row));
   }
 
   private void repack(UnaryOperator<RowImage> change) {
     replace(it -> new Sent(it.maxSeq(), it.upTo(), changed(it.image(), change)));
-    before = changed(before, change);
-    packedAs = table;
-    count();
-  }
 
-  private static boolean isChanged(@Nullable RowImage image, RenumberedRow row) {
-    return image != null && !image.tombstone() && !row.change().apply(image).equals(image);
+    packedAs = table;
   }
 
   private byte @Nullable [] changed(byte @Nullable [] packed, UnaryOperator<RowImage> change) {
@@ -276,48 +238,31 @@ final class KeyHistory {
   }
 
   private void forgetImages() {
-    before = null;
+    detached = newest;
+    created = false;
     replace(Sent::unknown);
   }
 
   private void replace(UnaryOperator<Sent> change) {
-    keep(versions().stream().map(change).toList());
-    count();
+    sent = sent.stream().map(change).toList();
   }
 
-  /**
-   * A version was captured, or may have been.
-   *
-   * @param follows whether a patch was found by comparing with the newest version here
-   */
+  /** A version was captured, or may have been. */
   @SuppressWarnings("ReferenceEquality")
-  void sent(long maxSeq, long upTo, @Nullable RowImage image, boolean follows) {
+  void sent(long maxSeq, long upTo, @Nullable RowImage image) {
     if (table != packedAs) {
       repack(UnaryOperator.identity());
     }
-    List<Sent> sent = versions();
-    Sent version =
-        new Sent(
-            maxSeq,
-            upTo,
-            image != null && follows && sent.isEmpty() && isPatchOfBefore(image)
-                ? PackedRows.packChanges(image)
-                : pack(image));
-    if (sent.isEmpty()) {
-      keep(List.of(version));
-    } else {
-      keep(Stream.concat(sent.stream(), Stream.of(version)).toList());
-    }
-    bytes += VERSION_BYTES + bytes(version.image());
-  }
-
-  private boolean isPatchOfBefore(RowImage image) {
-    return before != null && isUpdate(image) && image.edit().hasBeforeImage() && !image.tombstone();
+    Sent version = new Sent(maxSeq, upTo, pack(image));
+    sent =
+        sent.isEmpty()
+            ? List.of(version)
+            : Stream.concat(sent.stream(), Stream.of(version)).toList();
   }
 
   /** What was captured after this change log row will never be ordered. */
   void dropAfter(long maxSeq) {
-    keep(versions().stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList());
+    sent = sent.stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList();
     replace(version -> version.maxSeq() > maxSeq ? new Sent(maxSeq, 0, null) : version);
   }
 
@@ -326,17 +271,16 @@ final class KeyHistory {
     if (increments != null) {
       increments.forgetUpTo(covered(applied));
     }
-    int last = lastIndex(several, applied);
+    int last = lastIndex(sent, applied);
     if (last > 0) {
-      keep(List.copyOf(several.subList(last, several.size())));
-      count();
+      sent = List.copyOf(sent.subList(last, sent.size()));
     }
   }
 
   /** The row in the file is no longer based on any write so far. */
   void forget() {
-    versions().forEach(version -> forgottenUpTo = Math.max(forgottenUpTo, version.maxSeq()));
-    keep(List.of());
+    sent.forEach(version -> forgottenUpTo = Math.max(forgottenUpTo, version.maxSeq()));
+    sent = List.of();
     increments = null;
     forgetWrites();
   }
@@ -351,11 +295,6 @@ final class KeyHistory {
     forgetImages();
   }
 
-  private void count() {
-    bytes = KEY_BYTES + bytes(before);
-    versions().forEach(version -> bytes += VERSION_BYTES + bytes(version.image()));
-  }
-
   private static int lastIndex(List<Sent> sent, long maxSeq) {
     int at = sent.size() - 1;
     while (at >= 0 && sent.get(at).maxSeq() > maxSeq) {
@@ -364,16 +303,33 @@ final class KeyHistory {
     return at;
   }
 
-  /**
-   * The row after the change sets up to this change log row, where no other node has written it.
-   */
-  @Nullable RowImage at(long maxSeq) {
-    List<Sent> sent = versions();
+  /** The newest version in the change sets up to this change log row; null if none is known. */
+  @Nullable RowImage sentUpTo(long maxSeq) {
     int last = lastIndex(sent, maxSeq);
-    if (last >= 0 && (inherited == 0 || sent.get(last).upTo() > 0)) {
+    if (last >= 0) {
       return unpack(sent.get(last).image());
     }
-    return maxSeq < inherited ? null : unpack(before);
+    return created ? key() : null;
+  }
+
+  /** Whether the change sets in a range of the change log may have a version that is not known. */
+  boolean mayHaveSent(long after, long upTo) {
+    if (upTo > after && oldest <= upTo) {
+      for (Sent version : sent) {
+        // One without a change log row stands for any change sets up to there.
+        if (version.image() == null
+            && version.maxSeq() > after
+            && (version.upTo() == 0 || version.maxSeq() <= upTo)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Whether the local row differs from the ordered one by more than its logged writes. */
+  boolean isDetachedAfter(long maxSeq) {
+    return detached > Math.max(maxSeq, covered(maxSeq));
   }
 
   boolean hasForgottenAfter(long maxSeq) {
@@ -381,34 +337,32 @@ final class KeyHistory {
   }
 
   int versionsAfter(long maxSeq) {
-    List<Sent> sent = versions();
+
     return sent.size() - 1 - lastIndex(sent, maxSeq);
   }
 
   /** Applies the change sets in a range of the change log to a row. */
   @Nullable RowImage advance(RowImage row, long after, long upTo) {
-    List<Sent> sent = versions();
-    if (upTo > after
-        && sent.stream().anyMatch(version -> version.upTo() == 0 && version.maxSeq() > after)) {
-      // It stands for any change sets up to there.
-      return after < inherited && sent.stream().allMatch(it -> it.upTo() == 0 || it.maxSeq() > upTo)
-          ? at(upTo)
-          : null;
-    }
     RowImage result = row;
-    int first = lastIndex(sent, after) + 1;
-    for (Sent version : sent.subList(first, Math.max(first, lastIndex(sent, upTo) + 1))) {
-      RowImage image = unpack(version.image());
-      if (image != null && result != null && result.tombstone() && isUpdate(image)) {
-        continue; // it is dropped, as its row is gone
-      }
-      if (image == null || !image.edit().isPatch()) {
-        result = image;
-      } else if (result != null) {
-        result = RowPatches.apply(result, image);
+    for (Sent version : sent) {
+      if (version.upTo() == 0) {
+        result = version.maxSeq() > after && upTo > after && oldest <= upTo ? null : result;
+      } else if (version.maxSeq() > after && version.maxSeq() <= upTo) {
+        result = advance(result, unpack(version.image()));
       }
     }
     return result;
+  }
+
+  /** Applies one version to a row. */
+  static @Nullable RowImage advance(@Nullable RowImage row, @Nullable RowImage version) {
+    if (version != null && row != null && row.tombstone() && isUpdate(version)) {
+      return row; // it is dropped, as its row is gone
+    }
+    if (version == null || !version.edit().isPatch()) {
+      return version;
+    }
+    return row == null ? null : RowPatches.apply(row, version);
   }
 
   /**
@@ -422,12 +376,6 @@ final class KeyHistory {
   /** The same for any INSERT or REPLACE. */
   boolean insertsAfter(long maxSeq) {
     return insert > covered(maxSeq);
-  }
-
-  /** Whether the row is known to have been there, and not deleted, up to this change log row. */
-  boolean existedAt(long seq) {
-    RowImage row = at(seq);
-    return row != null && !row.tombstone() && !reinsertsAfter(seq);
   }
 
   /** Whether an INSERT or REPLACE follows this change log row. */
@@ -446,7 +394,7 @@ final class KeyHistory {
   }
 
   private long covered(long maxSeq) {
-    List<Sent> sent = versions();
+
     int last = lastIndex(sent, maxSeq);
     if (last < 0) {
       // An earlier process has sent what the log had up to there.
@@ -460,7 +408,7 @@ final class KeyHistory {
    * Whether the change set that ends with this change log row is the newest known version up to it.
    */
   boolean hasSent(long maxSeq) {
-    List<Sent> sent = versions();
+
     int last = lastIndex(sent, maxSeq);
     return last >= 0 && sent.get(last).maxSeq() == maxSeq && sent.get(last).image() != null;
   }
@@ -470,12 +418,12 @@ final class KeyHistory {
    * row.
    */
   boolean sendsWholeAfter(long applied) {
-    return versions().stream().anyMatch(version -> isWholeAfter(version, applied));
+    return sent.stream().anyMatch(version -> isWholeAfter(version, applied));
   }
 
   /** The same for one that may create the row. */
   boolean sendsInsertAfter(long applied) {
-    return versions().stream()
+    return sent.stream()
         .filter(version -> isWholeAfter(version, applied))
         .map(version -> unpack(version.image()))
         .anyMatch(
@@ -484,7 +432,7 @@ final class KeyHistory {
 
   /** The row in the file is no longer based on such a version alone. */
   void rebased(long applied) {
-    before = inherited > 0 ? null : before;
+
     replace(version -> isWholeAfter(version, applied) ? version.unknown() : version);
   }
 
@@ -496,5 +444,53 @@ final class KeyHistory {
   private static boolean isWholeAfter(Sent version, long applied) {
     byte[] image = version.image();
     return version.maxSeq() > applied && image != null && !PackedRows.isPatch(image);
+  }
+
+  /** For {@link #decode} in the same process. The increments are left out. */
+  byte[] encode() {
+    ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(bytes));
+    put(out, key);
+    out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
+    out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
+    out.putLong(resend).putLong(write).putLong(update).putLong(detached);
+    sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
+    return Arrays.copyOf(out.array(), out.position());
+  }
+
+  static KeyHistory decode(TrackedTable packedAs, long keyHash, byte[] encoded) {
+    ByteBuffer in = ByteBuffer.wrap(encoded);
+    RowImage key = PackedRows.unpack(Objects.requireNonNull(get(in)), packedAs.shape(), keyHash);
+    KeyHistory history = new KeyHistory(packedAs, key, in.get() != 0);
+    history.deleted = in.get() != 0;
+    history.oldest = in.getLong();
+    history.newest = in.getLong();
+    history.forgottenUpTo = in.getLong();
+    history.insert = in.getLong();
+    history.reinsert = in.getLong();
+    history.resend = in.getLong();
+    history.write = in.getLong();
+    history.update = in.getLong();
+    history.detached = in.getLong();
+
+    List<Sent> versions = new ArrayList<>();
+    while (in.hasRemaining()) {
+      versions.add(new Sent(in.getLong(), in.getLong(), get(in)));
+    }
+    history.sent = versions;
+    return history;
+  }
+
+  private static void put(ByteBuffer out, byte @Nullable [] image) {
+    if (image == null) {
+      out.putInt(0);
+    } else {
+      out.putInt(image.length).put(image);
+    }
+  }
+
+  private static byte @Nullable [] get(ByteBuffer in) {
+    byte[] image = new byte[in.getInt()];
+    in.get(image);
+    return image.length == 0 ? null : image;
   }
 }

@@ -4,14 +4,13 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * A row's content and edit as one array, for the heap only. As objects, the images of a bulk update
- * take twice the memory, and the garbage collector spends more time on them than capture does. An
- * instance is a cursor in one array.
+ * A row's content and edit as one array, without its shape. As objects, the images of a bulk update
+ * take twice the memory. The mirror stores former rows in this form. An instance is a cursor in one
+ * array.
  */
 final class PackedRows {
   private static final List<Edit.Kind> KINDS = List.of(Edit.Kind.values());
@@ -22,7 +21,6 @@ final class PackedRows {
   // Forms.
   private static final byte ROW = 0;
   private static final byte TOMBSTONE = 1;
-  private static final byte CHANGES = 2;
 
   /** A count from here on takes four more bytes. */
   private static final int LARGE = 0xff;
@@ -41,10 +39,7 @@ final class PackedRows {
   }
 
   static byte[] pack(RowImage row) {
-    return pack(row, row.tombstone() ? TOMBSTONE : ROW, row.values());
-  }
-
-  private static byte[] pack(RowImage row, byte form, List<SqliteValue> values) {
+    List<SqliteValue> values = row.values();
     List<Edit.Former> former = row.edit().former();
     int changed = former.size();
     int size = HEADER_BYTES + countBytes(changed) + size(row.key()) + size(values);
@@ -53,7 +48,7 @@ final class PackedRows {
     }
     PackedRows out = new PackedRows(new byte[size]);
     out.writeCount(row.edit().kind().number());
-    out.writeCount(form);
+    out.writeCount(row.tombstone() ? TOMBSTONE : ROW);
     out.writeCount(changed);
     out.write(row.key());
     out.write(values);
@@ -64,19 +59,6 @@ final class PackedRows {
       out.writeCount(one.counter() ? 1 : 0);
     }
     return out.bytes;
-  }
-
-  /** Of a patch, only the columns that it changes; {@link #complete} adds the others. */
-  static byte[] packChanges(RowImage patch) {
-    SqliteValue[] changed = new SqliteValue[patch.edit().former().size()];
-    for (int i = 0; i < changed.length; i++) {
-      changed[i] = patch.values().get(patch.edit().former().get(i).column());
-    }
-    return pack(patch, CHANGES, Arrays.asList(changed));
-  }
-
-  static boolean hasOnlyChanges(byte[] packed) {
-    return packed[1] == CHANGES;
   }
 
   static boolean isPatch(byte[] packed) {
@@ -93,18 +75,6 @@ final class PackedRows {
       former[i] = new Edit.Former(in.count(), in.value(), in.count() != 0);
     }
     return kind == Edit.Kind.NONE ? row : row.edited(new Edit(kind, List.of(former)), false);
-  }
-
-  /**
-   * @param changes unpacked from {@link #packChanges}
-   * @param before the row that the patch has changed
-   */
-  static RowImage complete(RowImage changes, RowImage before) {
-    List<SqliteValue> values = new ArrayList<>(before.values());
-    for (int i = 0; i < changes.values().size(); i++) {
-      values.set(changes.edit().former().get(i).column(), changes.values().get(i));
-    }
-    return changes.with(List.copyOf(values));
   }
 
   private static int size(List<SqliteValue> values) {

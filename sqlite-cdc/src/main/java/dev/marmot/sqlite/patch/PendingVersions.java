@@ -3,6 +3,7 @@ package dev.marmot.sqlite.patch;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
@@ -10,34 +11,30 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link KeyHistory} of each pending key, within a limit of memory. It follows the change log,
- * and takes before-images from a read snapshot. Guarded by the lock of {@link BeforeImages}.
+ * The versions of all pending keys: their {@link KeyHistory}, which follows the change log, and
+ * their ordered rows in the mirror. Guarded by the lock of {@link BeforeImages}.
  */
 final class PendingVersions {
-  /** A longer tail is not read: few of its keys would fit. */
-  private static final long MOST_LOG_ROWS = 1_000_000;
 
   private static final int MOST_DECLARATIONS = 20_000;
 
-  private final long mostBytes;
+  private final Supplier<MirrorLink> mirror;
   private final Map<TrackedTable.Signature, TrackedTable> declarations = new HashMap<>();
 
-  private HistoryQueue keys = new HistoryQueue();
-  private long bytes;
+  private final KeyHistories keys;
   private long scanned;
   private long applied;
 
-  /** Of the newest capture. Before the first one, an earlier process may have sent anything. */
-  private long captured = Long.MAX_VALUE;
+  /** Of the newest capture. Before the first one, the newest row that an earlier process had. */
+  private long captured;
 
-  /** Keys that are pending up to this change log row may have no history. */
-  private long untrackedUpTo;
-
-  /** While the log is read a second time, the row at which the first reading had ended; else 0. */
-  private long rereadUpTo;
+  private boolean hasCaptured;
 
   /**
    * A change set that a limit has cut has some later writes of its keys, and lacks some earlier
@@ -51,29 +48,24 @@ final class PendingVersions {
   /** The increments in the change log row that was read last. */
   private Increments.@Nullable Update increments;
 
-  /** Where before-images come from. */
-  interface Source {
-    /**
-     * Whether the log's rows from this one on were written after the snapshot, which has their
-     * table.
-     */
-    boolean precedes(long seq, TrackedTable table) throws SQLException;
+  /**
+   * A position at which the mirror is read.
+   *
+   * @param ownSeq the ordered rows have this node's change sets up to this change log row
+   * @param vacated hashes of the keys whose ordered rows have moved away since
+   */
+  record Base(long position, long ownSeq, Set<Long> vacated) {}
 
-    /** Whether the snapshot has the earlier of two rows of the log, and precedes the later. */
-    boolean liesBetween(long earlier, long later, TrackedTable table) throws SQLException;
-
-    /** The row, or the given tombstone; null if it is not known. */
-    @Nullable RowImage find(TrackedTable table, RowImage key) throws SQLException;
-  }
-
-  PendingVersions(long applied, long mostBytes) {
-    this.mostBytes = mostBytes;
+  PendingVersions(long applied, long newest, long maxBytes, Supplier<MirrorLink> mirror) {
+    this.keys = new KeyHistories(maxBytes);
+    this.mirror = mirror;
     this.applied = applied;
     this.scanned = applied;
+    this.captured = newest;
   }
 
   long bytes() {
-    return bytes;
+    return keys.bytes();
   }
 
   long applied() {
@@ -84,8 +76,9 @@ final class PendingVersions {
     return scanned;
   }
 
-  List<KeyHistory> all() {
-    return keys.stream().toList();
+  /** Those in memory. */
+  List<KeyHistory> recent() {
+    return keys.recent();
   }
 
   @Nullable TrackedTable table(LogView view, long number) throws SQLException {
@@ -96,7 +89,7 @@ final class PendingVersions {
   }
 
   /** Null if the key has none. */
-  @Nullable KeyHistory get(@Nullable TrackedTable table, long keyHash) {
+  @Nullable KeyHistory get(@Nullable TrackedTable table, long keyHash) throws SQLException {
     KeyHistory history = keys.get(keyHash);
     if (history != null && table != null) {
       history.declaredAs(table);
@@ -106,39 +99,55 @@ final class PendingVersions {
 
   /** Forgets all; the next scan begins at the oldest pending row of the log. */
   void restart() {
-    keys = new HistoryQueue();
-    bytes = 0;
     scanned = applied;
-    untrackedUpTo = 0;
-    rereadUpTo = 0;
+    try {
+      keys.close();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("close a temporary database", e);
+    }
+  }
+
+  /**
+   * The row after this node's change sets up to a change log row, where no other node has written
+   * it since it became pending; null if it is not known.
+   */
+  @Nullable RowImage at(KeyHistory history, long maxSeq, Base base) {
+    RowImage sent = history.sentUpTo(maxSeq);
+    if (sent != null
+        || history.mayHaveSent(base.ownSeq(), maxSeq)
+        || history.isDetachedAfter(base.ownSeq())) {
+      return sent;
+    }
+    if (base.vacated().contains(history.keyHash())) {
+      return history.key();
+    }
+    TrackedTable table = history.table();
+    return table.fitted(
+        mirror.get().find(table.schema().identity(), history.key(), base.position()));
   }
 
   /** A history that cannot follow is forgotten; the next scan finds what the log says of it. */
-  void follow(List<RenumberedRow> rows, boolean keeps) {
+  void follow(List<RenumberedRow> rows, boolean keeps) throws SQLException {
     for (RenumberedRow row : rows) {
       KeyHistory history = keys.get(row.from());
       boolean taken = row.from() != row.to() && keys.get(row.to()) != null;
-      bytes -= keys.remove(row.from()) + keys.remove(row.to());
-      if (history != null && !taken && keeps && history.follow(row)) {
-        keys.add(history);
-        bytes += history.bytes();
+      keys.remove(row.from());
+      keys.remove(row.to());
+      if (history != null && !taken && keeps) {
+        history.follow(row);
+        keys.changed(history);
+        keys.trim();
       } else if (history != null || taken) {
-        rereadUpTo = Math.max(rereadUpTo, scanned);
         scanned = applied;
       }
-    }
-    if (!rows.isEmpty()) {
-      keys.sort();
     }
   }
 
   /** Reads the log up to its newest row. */
-  void scan(LogView view, long newest, MergePolicy policy, Source source) throws SQLException {
-    if (newest - scanned > MOST_LOG_ROWS) {
-      restart();
-      untrackedUpTo = newest;
-    } else if (newest > scanned) {
+  void scan(LogView view, long newest, MergePolicy policy) throws SQLException {
+    if (newest > scanned) {
       ChangeLog log = view.log();
+      boolean counts = policy.has(PolicyRule.Kind.COUNTER);
       log.tailWithCauses(
           scanned,
           (seq, number, cause, row) -> {
@@ -152,7 +161,7 @@ final class PendingVersions {
                 note(
                     new RowImage(table.shape(), key, List.of(), true, false, table.keyHash(key)),
                     new Write(table, seq, cause, log.effect(row, cause)),
-                    source);
+                    counts);
               }
             }
             scanned = seq;
@@ -160,74 +169,36 @@ final class PendingVersions {
           });
     }
     scanned = Math.max(scanned, newest);
-    if (rereadUpTo > 0 && scanned >= rereadUpTo) {
-      keys.sort();
-      rereadUpTo = 0;
-    }
   }
 
   private record Write(
       TrackedTable table, long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {}
 
-  private void note(RowImage key, Write write, Source source) throws SQLException {
-    KeyHistory history = get(write.table(), key.keyHash());
-    if (history != null && write.seq() <= history.newest()) {
-      return; // known from the first reading
+  private void note(RowImage key, Write write, boolean counts) throws SQLException {
+    keys.trim();
+    KeyHistory known = get(write.table(), key.keyHash());
+    if (known != null && write.seq() <= known.newest()) {
+      return; // from an earlier reading
     }
-    if (history != null) {
-      keys.moveToEnd(history);
-      bytes -= history.bytes();
-      if (followsInherited(history, write, source)) {
-        history.inherit(source.find(write.table(), key));
-      }
-    } else if (bytes < mostBytes) {
-      history = begin(key, write, source);
-      keys.add(history);
-    } else {
-      untrackedUpTo = Math.max(untrackedUpTo, write.seq());
-      return;
-    }
+    KeyHistory history = known == null ? begin(key, write, counts) : known;
     boolean adds =
-        write.effect() != ChangeLog.Effect.UNKNOWN
-            || history.newest() == 0
-            || !history.keptItsTriggers();
+        write.effect() != ChangeLog.Effect.UNKNOWN || known == null || !history.keptItsTriggers();
     history.logged(write.seq(), write.cause(), write.effect());
     Increments.Update added = increments;
     if (adds) {
-      history.added(
-          added != null && added.seq() == write.seq() && bytes < mostBytes ? added : null);
+      history.added(added != null && added.seq() == write.seq() ? added : null);
     }
-    bytes += history.bytes();
+    keys.logged(history);
   }
 
-  /** Whether it is the application's first write after those that were pending at the start. */
-  private boolean followsInherited(KeyHistory history, Write write, Source source)
-      throws SQLException {
-    return captured == Long.MAX_VALUE
-        && history.lacksBeforeImage()
-        && bytes < mostBytes
-        && (write.effect() == ChangeLog.Effect.WRITTEN
-            || write.effect() == ChangeLog.Effect.DELETED)
-        && source.liesBetween(history.newest(), write.seq(), write.table());
-  }
-
-  private KeyHistory begin(RowImage key, Write write, Source source) throws SQLException {
-    boolean isFirst =
-        applied >= untrackedUpTo
-            && write.seq() > rereadUpTo
-            && source.precedes(write.seq(), write.table());
-    RowImage before = null;
-    if (isFirst) {
-      before = write.cause().created() ? key : source.find(write.table(), key);
+  private KeyHistory begin(RowImage key, Write write, boolean counts) {
+    boolean unsent = write.seq() > captured;
+    KeyHistory history = new KeyHistory(write.table(), key, unsent && write.cause().created());
+    if (counts) {
+      history.keepIncrementsAfter(write.seq() <= cutUpTo ? cutUpTo : 0);
     }
-    KeyHistory history = new KeyHistory(write.table(), key.keyHash(), before);
-    if (before == null) {
-      history.keepIncrementsAfter(
-          Math.max(
-              applied < untrackedUpTo ? untrackedUpTo : 0, write.seq() <= cutUpTo ? cutUpTo : 0));
-    }
-    if (!isFirst && (applied < untrackedUpTo || write.seq() <= captured)) {
-      history.sent(captured, 0, null, false); // earlier writes may be in flight
+    if (!unsent) {
+      history.sent(captured, 0, null); // it may be in flight
     }
     return history;
   }
@@ -236,16 +207,22 @@ final class PendingVersions {
    * The key that an UPDATE has given a row which is gone; empty if it was deleted, or another row
    * has been inserted there since. The trigger logs the new key just before the old one.
    */
-  List<SqliteValue> newKey(LogView view, KeyHistory gone) throws SQLException {
+  List<SqliteValue> newKey(LogView view, KeyHistory gone, Base base) throws SQLException {
     long seq = gone.updatedAt();
     List<SqliteValue> key = seq > 0 ? updatedAt(view, gone.table(), seq - 1) : List.of();
     KeyHistory there = key.isEmpty() ? null : keys.get(gone.table().keyHash(key));
     return there == null
             || there.keyHash() == gone.keyHash()
             || there.insertedAfter(seq)
-            || there.existedAt(seq - 2)
+            || existedAt(there, seq - 2, base)
         ? List.of()
         : key;
+  }
+
+  /** Whether the row is known to have been there, and not deleted, up to this change log row. */
+  private boolean existedAt(KeyHistory history, long seq, Base base) {
+    RowImage row = at(history, seq, base);
+    return row != null && !row.tombstone() && !history.reinsertsAfter(seq);
   }
 
   /** The key that the row had before its first pending write, provided that no row is there now. */
@@ -274,8 +251,9 @@ final class PendingVersions {
   /** A capture begins after this change log row. */
   void capturesAfter(long maxSeq) {
     if (maxSeq < captured) {
-      keys.stream().forEach(history -> change(history, () -> history.dropAfter(maxSeq)));
+      keys.dropAfter(maxSeq);
     }
+    hasCaptured = true;
     captured = maxSeq;
   }
 
@@ -287,7 +265,7 @@ final class PendingVersions {
 
   /** The same for a change set that is applied, and that an earlier process may have sent. */
   void ordered(long maxSeq, long newest) {
-    if (captured == Long.MAX_VALUE && newest > maxSeq) {
+    if (!hasCaptured && newest > maxSeq) {
       inheritedCutUpTo = Math.max(inheritedCutUpTo, newest);
     }
   }
@@ -296,52 +274,43 @@ final class PendingVersions {
     return inheritedCutUpTo;
   }
 
-  /**
-   * Beyond the limit, only keys that have a history already keep their images, up to twice the
-   * limit.
-   */
-  void sent(KeyHistory history, RowImage image, boolean follows) {
-    bytes -= history.bytes();
+  /** The present capture has this version. */
+  void sent(KeyHistory history, RowImage image) throws SQLException {
     history.compact(applied);
-    history.sent(captured, scanned, bytes < 2 * mostBytes ? image : null, follows);
-    bytes += history.bytes();
+    history.sent(captured, scanned, image);
+    keys.changed(history);
+    keys.trim();
   }
 
-  void forget(long keyHash) {
-    KeyHistory history = keys.get(keyHash);
-    if (history != null) {
-      change(history, history::forget);
-    }
+  void forget(long keyHash) throws SQLException {
+    change(keyHash, KeyHistory::forget);
   }
 
   /** The key's next write begins a new history, unless it was logged again after this row. */
-  void cancelled(long keyHash, long seq) {
+  void cancelled(long keyHash, long seq) throws SQLException {
     KeyHistory history = keys.get(keyHash);
     if (history != null && history.newest() == seq) {
-      bytes -= keys.remove(keyHash);
+      keys.remove(keyHash);
     }
   }
 
-  void rebased(long keyHash) {
+  void rebased(long keyHash) throws SQLException {
+    change(keyHash, history -> history.rebased(applied));
+  }
+
+  private void change(long keyHash, Consumer<KeyHistory> change) throws SQLException {
     KeyHistory history = keys.get(keyHash);
     if (history != null) {
-      change(history, () -> history.rebased(applied));
+      change.accept(history);
+      keys.changed(history);
+      keys.trim();
     }
-  }
-
-  private void change(KeyHistory history, Runnable change) {
-    bytes -= history.bytes();
-    change.run();
-    bytes += history.bytes();
   }
 
   /** The file has this node's change sets up to this change log row. */
-  void applied(long maxSeq) {
+  void applied(long maxSeq) throws SQLException {
     applied = maxSeq;
     scanned = Math.max(scanned, maxSeq);
-    if (rereadUpTo > 0) {
-      keys.sort(); // a scan may have failed halfway
-    }
-    bytes -= keys.removeUpTo(maxSeq);
+    keys.applied(maxSeq);
   }
 }

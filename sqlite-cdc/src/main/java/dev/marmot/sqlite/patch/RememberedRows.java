@@ -3,11 +3,12 @@ package dev.marmot.sqlite.patch;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongPredicate;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,11 @@ public final class RememberedRows {
   private final BeforeImages images;
   private final PendingVersions versions;
   private final LogView view;
+  private final PendingVersions.Base base;
 
-  RememberedRows(BeforeImages images, PendingVersions versions, LogView view) {
+  RememberedRows(
+      BeforeImages images, PendingVersions versions, LogView view, PendingVersions.Base base) {
+    this.base = base;
     this.images = images;
     this.versions = versions;
     this.view = view;
@@ -42,15 +46,52 @@ public final class RememberedRows {
    * The row after this node's change sets up to a change log row, if no other node has written it.
    */
   public Optional<RowImage> at(RowImage row, long maxSeq) throws SQLException {
-    return ask(row, history -> history.at(maxSeq)).map(RowImage::content);
+    return ask(row, history -> versions.at(history, maxSeq, base)).map(RowImage::content);
   }
 
-  /** The same with the new keys, for a row that the open transaction has renumbered. */
-  public Optional<RowImage> at(RowImage row, long maxSeq, RenumberedRow moved) throws SQLException {
+  /**
+   * Reads from the outbox what the change sets up to a change log row have of the keys that stay
+   * pending. Empty if it lacks one of them.
+   *
+   * @param placed gives the present keys to a row that was captured at a position; empty if it does
+   *     not stay pending
+   */
+  public Optional<Map<Long, List<RowImage>>> sentEarlier(
+      long maxSeq, BiFunction<RowImage, Long, Optional<RowImage>> placed) {
+    Map<Long, List<RowImage>> sent = new HashMap<>();
+    boolean complete =
+        images
+            .mirror()
+            .forEachSent(
+                base.ownSeq(),
+                maxSeq,
+                (captured, position) ->
+                    placed
+                        .apply(captured, position)
+                        .ifPresent(
+                            row ->
+                                sent.computeIfAbsent(row.keyHash(), hash -> new ArrayList<>(1))
+                                    .add(row)));
+    return complete ? Optional.of(sent) : Optional.empty();
+  }
+
+  /**
+   * What a row becomes by such versions.
+   *
+   * @param seen what it was based on before, if another node has written it
+   */
+  public Optional<RowImage> replay(RowImage key, Optional<RowImage> seen, List<RowImage> sent)
+      throws SQLException {
     return ask(
-            row.under(row.key(), moved.from()),
-            history -> history.canFollow(moved) ? history.at(maxSeq) : null)
-        .map(moved.change())
+            key,
+            history -> {
+              RowImage row =
+                  seen.isPresent() ? seen.get() : versions.at(history, base.ownSeq(), base);
+              for (RowImage version : sent) {
+                row = seen.isPresent() ? KeyHistory.advance(row, version) : version;
+              }
+              return history.isDetachedAfter(base.ownSeq()) ? null : row;
+            })
         .map(RowImage::content);
   }
 
@@ -85,7 +126,8 @@ public final class RememberedRows {
   /** The version that is on its way after those change sets, if there is exactly one. */
   public Optional<RowImage> onlyVersionAfter(RowImage row, long maxSeq) throws SQLException {
     return ask(
-        row, history -> history.versionsAfter(maxSeq) == 1 ? history.at(Long.MAX_VALUE) : null);
+        row,
+        history -> history.versionsAfter(maxSeq) == 1 ? history.sentUpTo(Long.MAX_VALUE) : null);
   }
 
   /** Whether a version of a row that was replaced since may still be on its way after them. */
@@ -95,7 +137,7 @@ public final class RememberedRows {
 
   /** The key that a pending UPDATE has given a row which is gone from the file. */
   public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
-    return ask(row, history -> versions.newKey(view, history)).filter(key -> !key.isEmpty());
+    return ask(row, history -> versions.newKey(view, history, base)).filter(key -> !key.isEmpty());
   }
 
   /** See {@link PendingVersions#formerKey}. */
@@ -128,28 +170,19 @@ public final class RememberedRows {
     return ask(row, history -> history.newest() <= maxSeq || history.onlyRepairsAfter(maxSeq));
   }
 
-  /** What {@link #at} gives for each key that is pending after this change log row, by key hash. */
-  public Map<Long, RowImage> all(long maxSeq) throws SQLException {
-    return ofTables(number -> true, maxSeq);
-  }
-
-  /** The same for one table; no image of another one is unpacked. */
-  public Map<Long, RowImage> of(String table, long maxSeq) throws SQLException {
-    long wanted = view.number(table);
-    return ofTables(number -> number == wanted, maxSeq);
-  }
-
-  private Map<Long, RowImage> ofTables(LongPredicate wanted, long maxSeq) throws SQLException {
+  /** What {@link #at} gives for the pending keys of a table whose histories are in memory. */
+  public Map<Long, RowImage> of(String name, long maxSeq) throws SQLException {
+    long wanted = view.number(name);
     return images.locked(
         () -> {
           Map<Long, RowImage> rows = new HashMap<>();
           Map<TrackedTable, Long> numbers = new HashMap<>();
-          for (KeyHistory history : versions.all()) {
+          for (KeyHistory history : versions.recent()) {
             long number = numbers.computeIfAbsent(history.table(), it -> view.number(it.schema()));
-            TrackedTable table = wanted.test(number) ? versions.table(view, number) : null;
+            TrackedTable table = number == wanted ? versions.table(view, number) : null;
             if (table != null && history.newest() > maxSeq) {
               history.declaredAs(table);
-              Optional.ofNullable(history.at(maxSeq))
+              Optional.ofNullable(versions.at(history, maxSeq, base))
                   .ifPresent(row -> rows.put(row.keyHash(), row.content()));
             }
           }

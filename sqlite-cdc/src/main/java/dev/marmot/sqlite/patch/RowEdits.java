@@ -9,6 +9,7 @@ import dev.marmot.sqlite.codec.Slicer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ public final class RowEdits {
   private final Shadowed shadowed;
   private final boolean allowed;
   private final boolean adding;
+  private final PendingVersions.Base base;
   private int fallbacks;
 
   /** Reads what the file keeps under a pending key that another node has written. */
@@ -32,19 +34,22 @@ public final class RowEdits {
     List<RowImage> under(RowImage row, boolean inserted) throws SQLException;
   }
 
+  /**
+   * @param position of the file in the capture's transaction
+   */
   RowEdits(
+      BeforeImages images,
       PendingVersions versions,
-      MergePolicy policy,
-      StoreOptions options,
       Shadowed shadowed,
       boolean allowed,
-      boolean adding) {
-    this.adding = adding;
+      long position) {
+    this.adding = images.allHaveFormatFour();
     this.versions = versions;
-    this.policy = policy;
-    this.options = options;
+    this.policy = images.policy();
+    this.options = images.options();
     this.shadowed = shadowed;
     this.allowed = allowed;
+    this.base = new PendingVersions.Base(position, versions.applied(), Set.of());
   }
 
   int fallbacks() {
@@ -82,11 +87,11 @@ public final class RowEdits {
           && row.tombstone()
           && edited.edit().kind() != Edit.Kind.NONE
           && history.updatedAt() > afterSeq) {
-        Edit edit = new Edit(edited.edit().kind(), List.of(), versions.newKey(view, history));
+        Edit edit = new Edit(edited.edit().kind(), List.of(), versions.newKey(view, history, base));
         edited = edited.edited(edit, edited.over());
       }
       if (history != null) {
-        versions.sent(history, edited, !row.over());
+        versions.sent(history, edited);
       }
       described.add(edited);
     }
@@ -168,7 +173,7 @@ public final class RowEdits {
 
   /** A whole row could not yield. An empty patch makes this node check the ordered row again. */
   private RowImage repair(RowImage row, KeyHistory history) {
-    if (row.edit().isWhole() && options.keeps(MergeRule.WHOLE_REPAIRS_ARE_DROPPED)) {
+    if (row.edit().isWhole()) {
       Edit nothing = history.table().groups(policy, options).diff(row.values(), row.values());
       return row.edited(nothing, true).asRepair();
     }
@@ -180,7 +185,7 @@ public final class RowEdits {
       RowImage row, KeyHistory history, List<RowImage> kept, long afterSeq) {
     long upTo = options.keeps(MergeRule.DIFF_AFTER_FLIGHT) ? afterSeq : versions.applied();
     if (!row.over()) {
-      return history.at(upTo);
+      return versions.at(history, upTo, base);
     }
     return kept.size() == 2 && (kept.get(1).tombstone() || kept.get(1).shape().equals(row.shape()))
         ? history.advance(kept.get(1), versions.applied(), upTo)

@@ -5,14 +5,10 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +23,7 @@ final class TrackedTable {
   private @Nullable MergePolicy policy;
   private @Nullable ColumnGroups groups;
   private boolean merges;
-  private @Nullable MigratedTable identified;
-  private final Map<TableShape, Optional<ImageFit>> fits = new HashMap<>();
+  private @Nullable TableFit fit;
 
   /** What is equal as long as the table is not altered. */
   record Signature(TableSchema schema, String sql) {}
@@ -50,28 +45,17 @@ final class TrackedTable {
 
   /** What the file records about this declaration: the identities and fills of its columns. */
   void identify(MigratedTable table) {
-    if (!table.equals(identified)) {
-      identified = table;
-      fits.clear();
+    if (fit == null || !table.equals(fit.table())) {
+      fit = new TableFit(shape, table);
     }
   }
 
-  /** What every node makes of a row of an earlier declaration; null if that is not known. */
-  @Nullable RowImage fitted(RowImage earlier) {
-    MigratedTable table = identified;
-    return table == null
-        ? null
-        : fits.computeIfAbsent(earlier.shape(), from -> ImageFit.of(from, shape, table, table))
-            .map(fit -> fit.apply(earlier))
-            .orElse(null);
-  }
-
-  /** Whether a key names the same row in both. A rebuild gives rows without a key other rowids. */
-  boolean hasKeysOf(TrackedTable other) {
-    return schema.id() == other.schema.id()
-        || (!shape.rowidKey()
-            && schema.keyKind() == other.schema.keyKind()
-            && schema.key().equals(other.schema.key()));
+  /** What every node makes of a row of any declaration; null if that is not known. */
+  @Nullable RowImage fitted(@Nullable RowImage row) {
+    if (fit != null) {
+      return fit.apply(row);
+    }
+    return row != null && row.shape().equals(shape) ? row : null;
   }
 
   long keyHash(List<SqliteValue> key) {

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Ownership;
@@ -33,10 +34,10 @@ import java.util.UUID;
 
 /** Makes a copy of one node's file the file of another node. Pure functions of files. */
 public final class Adoption {
-  public static final String MUST_INSTALL = "must_install";
+  public static final String MUST_INSTALL = BookkeepingMemory.MUST_INSTALL;
 
   /** Position of the earliest snapshot that completes a rollback. */
-  public static final String ROLLBACK = "rollback";
+  public static final String ROLLBACK = BookkeepingMemory.ROLLBACK;
 
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 

@@ -14,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Set;
 
 /** A copy of the live file on its way to a snapshot. Confined to one thread. */
 final class StagedCopy implements StagedReplica {
@@ -51,6 +52,11 @@ final class StagedCopy implements StagedReplica {
   @Override
   public long[] leftOut() {
     return leftOut.clone();
+  }
+
+  @Override
+  public Set<Long> unknown() {
+    return store.unknown();
   }
 
   @Override

@@ -18,6 +18,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /** A copy of a file to which the order log is applied. Confined to one thread. */
 public final class StagedStore implements ApplyTarget, AutoCloseable {
@@ -95,5 +96,10 @@ public final class StagedStore implements ApplyTarget, AutoCloseable {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("close the staged copy", e);
     }
+  }
+
+  /** Hashes of the keys whose ordered rows the copy lacks; writes remove them. */
+  public Set<Long> unknown() {
+    return side.merging().leftOut();
   }
 }

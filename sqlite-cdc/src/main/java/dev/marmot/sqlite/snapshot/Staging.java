@@ -43,12 +43,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the live file to the begin of a snapshot (docs/internals/protocol.md#install, the donor).
@@ -111,14 +111,14 @@ public final class Staging {
     try {
       Copy made = copy(file, seqFloor, images);
       Connection copy = made.connection();
-      try {
+      try (OrderedRows ordered = made.ordered()) {
         DatabaseSchema schema = options.schemaReader().read(copy);
         if (sendsDocuments) {
           StagedDocuments.log(copy, schema, live);
         } else {
           StagedDocuments.inherit(copy, schema);
         }
-        StagedReplica staged = prepared(copy, file, withLargeRows, made.ordered());
+        StagedReplica staged = prepared(copy, file, withLargeRows, ordered);
         done = true;
         return staged;
       } finally {
@@ -170,10 +170,7 @@ public final class Staging {
     }
   }
 
-  /**
-   * @param ordered the before-images of its pending keys, by key hash
-   */
-  private record Copy(Connection connection, Map<Long, RowImage> ordered) {}
+  private record Copy(Connection connection, OrderedRows ordered) {}
 
   /** Rows of a table without hooks are in no change log: then the hooks are completed first. */
   private Copy copy(Path file, LongSupplier seqFloor, BeforeImages images)
@@ -183,34 +180,51 @@ public final class Staging {
     try (Connection source = live.connect()) {
       while (true) {
         complete(source, hooks, reader, seqFloor);
-        Map<Long, RowImage> ordered = images.orderedRows(source, () -> beginOrdered(source));
-        long cookie = Header.read(source).cookie();
-        PageCopy.copy(source, file);
-        Statements.execute(source, "COMMIT");
-        Connection copy = open(file);
-        boolean usable = false;
+        OrderedRows ordered =
+            images.locked(
+                () -> {
+                  beginOrdered(source);
+                  return new OrderedRows(images, source, options);
+                });
+        Connection copy = null;
         try {
-          StandbyTrigger.set(copy, Optional.empty(), List.of());
-          // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
-          Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
-          usable = hooks.current(copy, reader.read(copy));
-          if (usable) {
-            return new Copy(copy, ordered);
-          }
+          copy = copyIfComplete(source, file, hooks, reader);
         } finally {
-          if (!usable) {
-            copy.close();
+          if (copy == null) {
+            ordered.close();
           }
+        }
+        if (copy != null) {
+          return new Copy(copy, ordered);
         }
         StagedCopy.delete(file);
       }
     }
   }
 
-  /**
-   * Begins to read a file whose schema is that of the order log; returns SQLite's version of it.
-   */
-  private long beginOrdered(Connection source) throws SQLException {
+  /** Ends the source's transaction. Null if a table lacked its triggers. */
+  private static @Nullable Connection copyIfComplete(
+      Connection source, Path file, Hooks hooks, SchemaReader reader) throws SQLException {
+    long cookie = Header.read(source).cookie();
+    PageCopy.copy(source, file);
+    Statements.execute(source, "COMMIT");
+    Connection copy = open(file);
+    boolean usable = false;
+    try {
+      StandbyTrigger.set(copy, Optional.empty(), List.of());
+      // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
+      Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
+      usable = hooks.current(copy, reader.read(copy));
+      return usable ? copy : null;
+    } finally {
+      if (!usable) {
+        copy.close();
+      }
+    }
+  }
+
+  /** Begins to read a file whose schema is that of the order log. */
+  private void beginOrdered(Connection source) throws SQLException {
     Statements.execute(source, "BEGIN");
     Header header = Header.read(source);
     Optional<KnownFile> known =
@@ -219,7 +233,6 @@ public final class Staging {
       throw new SqliteReplicationException(
           "cannot copy the file: a schema change is not yet replicated; try again", null);
     }
-    return header.cookie();
   }
 
   private static void complete(
@@ -246,8 +259,7 @@ public final class Staging {
   }
 
   private StagedReplica prepared(
-      Connection copy, Path file, boolean withLargeRows, Map<Long, RowImage> ordered)
-      throws SQLException {
+      Connection copy, Path file, boolean withLargeRows, OrderedRows ordered) throws SQLException {
     ReplicaState state = Bookkeeping.load(copy);
     Hooks hooks = new Hooks(options.schemaReader(), () -> {}, options.gaps());
     BookkeepingMemory memory = BookkeepingMemory.load(copy, options.clock());
@@ -283,7 +295,7 @@ public final class Staging {
    * is under it may be known: then nothing is missing.
    */
   private long[] removePending(
-      WriteSide side, boolean butLargeRows, LongConsumer resent, Map<Long, RowImage> ordered)
+      WriteSide side, boolean butLargeRows, LongConsumer resent, OrderedRows ordered)
       throws SQLException {
     LongStream.Builder hashes = LongStream.builder();
     side.pending()
@@ -304,7 +316,8 @@ public final class Staging {
                 side.triggers().suspend(table.schema());
                 table.delete(key);
                 if (!known) {
-                  keepOrdered(side, rowKey, table.keys().keyHash(canonical), ordered);
+                  long hash = table.keys().keyHash(canonical);
+                  keepOrdered(side, rowKey, hash, ordered.find(table.schema(), key, hash));
                 }
                 if (tooLarge == 0 || !known) {
                   hashes.add(table.keys().keyHash(canonical));
@@ -320,14 +333,14 @@ public final class Staging {
   /**
    * Patches need the row that was under a pending key; without it the copy waits for a whole row.
    */
-  private static void keepOrdered(
-      WriteSide side, RowKey key, long keyHash, Map<Long, RowImage> ordered) throws SQLException {
+  private static void keepOrdered(WriteSide side, RowKey key, long keyHash, @Nullable RowImage row)
+      throws SQLException {
     if (side.kept().parked().get(key).isPresent()
         || side.kept().held().get(key.table(), keyHash).isPresent()) {
       return;
     }
-    RowImage row = ordered.get(keyHash);
-    if (row != null && !side.kept().skipped().contains(key)) {
+
+    if (row != null) {
       side.kept().hidden().add(key, row);
     } else {
       side.merging().leftOut().add(keyHash);

@@ -99,11 +99,7 @@ final class CurrentFile implements AutoCloseable {
   }
 
   void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
-    Consumer<StoreSides> begin =
-        sides -> {
-          sides.beforeImages().begin(allowed, adding);
-          sides.schema().ifPresent(both -> both.capture().supplyBeforeImages());
-        };
+    Consumer<StoreSides> begin = sides -> sides.beforeImages().begin(allowed, adding);
     whenMoving(begin);
     begin.accept(sides());
   }

@@ -1,7 +1,9 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.ColumnTies;
 import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
@@ -12,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The merge policy of a store, for operators. Thread-safe. */
+/** The merge policy of a store, and its before-images. Thread-safe. */
 public final class PolicyView {
   private final CurrentFile file;
 
@@ -80,5 +82,21 @@ public final class PolicyView {
     return rule.kind() == PolicyRule.Kind.COUNTER
         ? rule.columns().stream().findAny().flatMap(ties::whyNoCounter)
         : Optional.empty();
+  }
+
+  /** Whether any table merges, and several nodes write; false until rows are about to be sent. */
+  public boolean merges() {
+    return file.sides().beforeImages().isActive();
+  }
+
+  /** Takes the before-images from there. Call before anything is captured. */
+  public void use(MirrorLink mirror) {
+    file.whenMoving(sides -> sides.beforeImages().use(mirror));
+    file.sides().beforeImages().use(mirror);
+  }
+
+  /** Runs something while no capture is under way. */
+  public void betweenCaptures(Runnable action) {
+    file.sides().beforeImages().change(action);
   }
 }

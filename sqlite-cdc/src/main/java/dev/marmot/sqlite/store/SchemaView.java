@@ -12,6 +12,7 @@ import dev.marmot.sqlite.ddl.apply.LostText;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.ddl.capture.MigrationWatch;
+import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.MissingObjects;
 import dev.marmot.sqlite.ddl.state.MissingObjects.Missing;
@@ -106,6 +107,23 @@ public final class SchemaView implements SchemaPreview {
   /** Changes of this file that are not ordered yet, in words, oldest first. */
   public List<String> pending() {
     return watch().map(known -> known.known().describePending()).orElse(List.of());
+  }
+
+  /** Whether the file has no schema change that is still to be captured or ordered. */
+  public boolean isOrdered() {
+    return watch()
+        .map(MigrationWatch::known)
+        .map(
+            known ->
+                known.pending().isEmpty()
+                    && known
+                        .header()
+                        .equals(
+                            current
+                                .sides()
+                                .status()
+                                .read("read the schema's version", Header::read)))
+        .orElse(true);
   }
 
   /** How many ordered changes are in the file, since the cluster began. */

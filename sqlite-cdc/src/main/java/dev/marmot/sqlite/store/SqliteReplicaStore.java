@@ -318,6 +318,15 @@ public final class SqliteReplicaStore implements ReplicaStore {
     return file.get().openRead(options.excluded());
   }
 
+  /** The same for this node's mirror. */
+  public Reading openRead(Path mirror) {
+    try {
+      return Reading.open(mirror, options.excluded(), sides().capture().sendsDocuments());
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the mirror " + mirror, e);
+    }
+  }
+
   /** Sends this node's rows under these keys to all nodes, as a write would; returns how many. */
   public int resend(List<RowImage> rows) {
     return sides().status().resend(rows, true);

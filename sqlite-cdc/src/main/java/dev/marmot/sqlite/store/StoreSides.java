@@ -167,8 +167,8 @@ record StoreSides(
   Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) throws SQLException {
     Optional<CapturedChanges> captured = capture.capture(afterSeq, limits, memory.state());
     captured.ifPresent(changes -> memory.captured(changes.newest()));
-    if (captured.isPresent() && beforeImages.pinIsBefore(captured.get().maxSeq())) {
-      schema.ifPresent(both -> both.capture().movePin());
+    if (captured.isPresent() && beforeImages.isActive()) {
+      beforeImages.mirror().sending(afterSeq, captured.get());
     }
     return captured;
   }
@@ -415,7 +415,8 @@ record StoreSides(
     if (watch.doubt().isPresent()) {
       return;
     }
-    try (write;
+    try (beforeImages;
+        write;
         capture;
         watch) {
       status.close();

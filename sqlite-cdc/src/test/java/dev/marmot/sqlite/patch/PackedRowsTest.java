@@ -34,8 +34,6 @@ final class PackedRowsTest {
       for (RowImage row : List.of(before, patch, before.keyOnly().edited(Edit.DELETE, false))) {
         assertThat(PackedRows.unpack(PackedRows.pack(row), shape, i)).isEqualTo(row);
       }
-      RowImage changes = PackedRows.unpack(PackedRows.packChanges(patch), shape, i);
-      assertThat(PackedRows.complete(changes, before)).isEqualTo(patch);
     }
   }
 

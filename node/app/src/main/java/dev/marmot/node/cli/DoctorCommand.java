@@ -5,6 +5,7 @@ import dev.marmot.directory.Exclusions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.node.text.TextFiles;
 import dev.marmot.node.units.Lists;
 import dev.marmot.proto.v1.DoctorReport;
@@ -116,7 +117,8 @@ final class DoctorCommand implements Callable<Integer> {
     FileVerdict verdict = FileVerdict.of(path.toString(), report, mode.equalsIgnoreCase("primary"));
     environment
         .out()
-        .println(json ? ProtoJson.pretty(message(path, report, verdict)) : text(report, verdict));
+        .println(
+            json ? ProtoJson.pretty(message(path, report, verdict)) : text(path, report, verdict));
     return (report.replicates() ? ExitCode.OK : ExitCode.FINDINGS).number();
   }
 
@@ -187,6 +189,10 @@ final class DoctorCommand implements Callable<Integer> {
                     .addAllLines(verdict.lines()));
     new TreeMap<>(report.facts())
         .forEach((name, value) -> message.addFacts(fact().setName(name).setValue(value)));
+    message.addFacts(
+        fact()
+            .setName("mirror_needs_bytes")
+            .setValue(Long.toString(MirrorFiles.neededBytes(path))));
     for (Finding finding : report.findings()) {
       message.addFindings(
           dev.marmot.proto.v1.DoctorFinding.newBuilder()
@@ -202,8 +208,10 @@ final class DoctorCommand implements Callable<Integer> {
     return dev.marmot.proto.v1.DoctorFact.newBuilder();
   }
 
-  private String text(Report report, FileVerdict verdict) {
-    String summary = printable(verdict.lines(), "\n");
+  private String text(Path path, Report report, FileVerdict verdict) {
+    String summary =
+        printable(verdict.lines(), "\n")
+            + (report.replicates() ? "\n" + MirrorSpace.line(path) : "");
     if (!(spec.root().userObject() instanceof Main main && main.verbose())) {
       return summary;
     }

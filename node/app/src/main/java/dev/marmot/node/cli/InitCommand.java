@@ -149,6 +149,9 @@ final class InitCommand implements Callable<Integer> {
               why -> print(List.of("warning: " + why + "; --writers primary prevents that")));
       reserveKeys(frameworks.wideKeys(), options);
     }
+    if (!options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary")) {
+      print(List.of(MirrorSpace.line(database)));
+    }
     return report.replicates();
   }
 

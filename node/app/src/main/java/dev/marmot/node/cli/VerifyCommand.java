@@ -132,6 +132,13 @@ final class VerifyCommand extends PaneCommand {
                 : ", %d search indexes".formatted(report.getSearchIndexes()))
         .append(", %,d rows left out".formatted(report.getLeftOut()))
         .append(", %d ms%n".formatted(report.getTookMillis()));
+    for (VerifiedNode node : report.getNodesList()) {
+      if (!node.getMirrorDamage().isEmpty()) {
+        text.append(
+            "node %d makes its mirror again: %s%n"
+                .formatted(node.getNode(), RowText.printable(node.getMirrorDamage())));
+      }
+    }
     for (String index : report.getNotComparedList()) {
       text.append("not compared: ").append(RowText.printable(index)).append('\n');
     }

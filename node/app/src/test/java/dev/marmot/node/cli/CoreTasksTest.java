@@ -9,6 +9,7 @@ import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.PaneServer;
@@ -41,6 +42,7 @@ class CoreTasksTest {
   @TempDir Path directory;
   private String founders = "";
   private final Map<Integer, RunningNode> nodes = new TreeMap<>();
+  private final Map<Integer, Path> raftDirectories = new TreeMap<>();
   private final Map<Integer, PaneServer> panes = new TreeMap<>();
 
   @AfterEach
@@ -72,7 +74,9 @@ class CoreTasksTest {
     if (more.containsKey("join")) {
       options.remove("bootstrap");
     }
-    RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), progress -> {});
+    NodeConfig config = NodeConfigLoader.load(options, Map.of());
+    raftDirectories.put(id, config.raft().directory());
+    RunningNode node = Node.start(config, progress -> {});
     nodes.put(id, node);
     panes.put(
         id,
@@ -115,6 +119,7 @@ class CoreTasksTest {
     filesThatDiffer_areMerged();
     keysChosenAfterTheMerge_doNotCollide();
     lostRow_isRestored_butNotUnderAnotherParent();
+    mirrorWithAWrongRow_isFoundByVerify_andMadeAgain();
     drainedNode_isShown_andNamedByAMove();
     lostDisk_isToldToJoin_andThatWorks();
     withoutAMajority_commandsEnd_andAdviseWhatWorks();
@@ -213,6 +218,31 @@ class CoreTasksTest {
         .untilAsserted(
             () ->
                 assertThat(on(1, "status") + on(2, "status")).doesNotContain("conflicts dismiss"));
+  }
+
+  private void mirrorWithAWrongRow_isFoundByVerify_andMadeAgain() throws Exception {
+    assertThat(on(2, "barrier")).startsWith("0");
+    Path mirror;
+    try (Stream<Path> files =
+        Files.list(Objects.requireNonNull(raftDirectories.get(2)).resolve("mirror"))) {
+      mirror = files.filter(it -> it.toString().endsWith(".db")).findAny().orElseThrow();
+    }
+    try (Connection connection =
+            DriverManager.getConnection("jdbc:sqlite:" + mirror + "?busy_timeout=30000");
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate(
+          "BEGIN IMMEDIATE; UPDATE tags SET v='wrong' WHERE k='u'; DELETE FROM __marmot_change_log; COMMIT");
+    }
+
+    assertThat(on(1, "verify"))
+        .startsWith("0 equal")
+        .containsOnlyOnce("mirror")
+        .contains("node 2 makes its mirror again: it has other rows than the file in table tags");
+
+    await().atMost(SOON).until(() -> !Files.exists(mirror));
+    String report = on(1, "verify --json");
+    assertThat(report.split("\"mirrorCompared\" : true", -1)).hasSize(4);
+    assertThat(report).doesNotContain("other rows");
   }
 
   private void drainedNode_isShown_andNamedByAMove() {

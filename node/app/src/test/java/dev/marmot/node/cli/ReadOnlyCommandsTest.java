@@ -279,7 +279,7 @@ class ReadOnlyCommandsTest {
     try (Stream<Path> children = Files.list(node)) {
       for (Path child : children.toList()) {
         String name = node.relativize(child).toString();
-        if (!Set.of("raft", "feed", "snapshots", "lock").contains(name)) {
+        if (!Set.of("raft", "feed", "mirror", "snapshots", "lock").contains(name)) {
           state.put(name, FileStates.of(child).toString());
         }
       }

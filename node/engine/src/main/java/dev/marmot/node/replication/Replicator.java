@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.apply.HeldRetry;
+import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.Floors;
@@ -50,6 +51,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private volatile Runnable onBehind = () -> {};
   private volatile Runnable onTerm = () -> {};
   private volatile SchemaHold hold = SchemaHold.none();
+  private volatile MirrorGate mirror = MirrorGate.NONE;
   private volatile Timings timings = Timings.NONE;
   private volatile long newestEntry = LogPosition.NONE.index();
   private volatile @Nullable Replication running;
@@ -119,6 +121,11 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     timings = watcher;
   }
 
+  /** Sets the mirror that goes ahead of the file. Call before the start. */
+  public void follow(MirrorGate gate) {
+    mirror = gate;
+  }
+
   /** Sets where schema changes wait. Call before the start. */
   public void hold(SchemaHold schema) {
     hold = schema;
@@ -159,6 +166,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   public void start(OrderedLogs logs, BooleanSupplier leadsOrderLog) {
     Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, onTerm);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
+    replication.applier().follow(mirror);
     running = replication;
     replication.start();
   }

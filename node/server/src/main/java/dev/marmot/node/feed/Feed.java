@@ -10,37 +10,25 @@ import dev.marmot.node.feed.event.EventWriter;
 import dev.marmot.node.feed.event.FeedSource;
 import dev.marmot.node.feed.event.FeedStart;
 import dev.marmot.node.feed.event.ResumeListener;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.feed.FeedGapException;
-import dev.marmot.sqlite.feed.Mirror;
-import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/**
- * The change feed and the snapshot store of a node (docs/guides/change-feed.md). Without the option
- * it keeps a mirror only where a deposed primary may have to roll back alone. Thread-safe.
- */
+/** The change feed and the snapshot store of a node (docs/guides/change-feed.md). Thread-safe. */
 public final class Feed implements AutoCloseable {
   private final FeedParts parts;
   private final SnapshotSaver saver;
-  private final MirrorKeeper keeper;
-  private final BooleanSupplier rollsBackAlone;
-  private final MirrorView mirror;
+  private final NodeMirror mirror;
   private final Optional<Archivist> archivist;
   private final Duties duties;
   private final SinksHandler sinks;
@@ -49,40 +37,14 @@ public final class Feed implements AutoCloseable {
   public Feed(
       NodeConfig config,
       SqliteReplicaStore store,
-      Replicator replicator,
+      NodeMirror mirror,
       RaftNode raft,
       TurnDealer dealer,
       SnapshotSaver saver) {
     this.parts =
-        new FeedParts(
-            config,
-            directory(config),
-            store.options(),
-            store.charset(),
-            new MirrorView(),
-            dealer.book());
+        new FeedParts(config, store.options(), store.charset(), mirror.view(), dealer.book());
     this.saver = saver;
-    this.rollsBackAlone = () -> rollsBackAlone(config, replicator, raft);
-    boolean enabled = config.feed().enabled();
-    // A mirror without a spool must never be taken for the feed's.
-    FeedParts mirrored =
-        enabled
-            ? parts
-            : new FeedParts(
-                config,
-                rollbackDirectory(config),
-                parts.options(),
-                parts.charset(),
-                new MirrorView(),
-                dealer.book());
-    this.mirror = mirrored.view();
-    this.keeper =
-        new MirrorKeeper(
-            mirrored,
-            dealer.book().states().getCluster(),
-            replicator,
-            raft,
-            enabled ? () -> true : rollsBackAlone);
+    this.mirror = mirror;
     this.archivist = config.feed().store().map(where -> new Archivist(parts, where, saver));
     this.duties =
         new Duties(parts, raft, archivist, sink -> duty -> new Delivery(parts, sink, duty).run());
@@ -93,29 +55,12 @@ public final class Feed implements AutoCloseable {
     return config.raft().directory().resolve("feed");
   }
 
-  private static Path rollbackDirectory(NodeConfig config) {
-    return config.raft().directory().resolve("rollback");
-  }
-
-  /** Whether this server and the witnesses are a majority, while another may be the primary. */
-  private static boolean rollsBackAlone(NodeConfig config, Replicator replicator, RaftNode raft) {
-    int witnesses = raft.witnesses().size();
-    return witnesses > 0
-        && replicator.state().writers().hasPrimary()
-        && config.replication().schema().replicates()
-        && raft.servers().size() > 1
-        && 2 * (witnesses + 1) > raft.status().get(0).voters().size();
-  }
-
   /** Call it once the node replicates. */
-  public void start() throws IOException {
+  public void start() {
     if (parts.config().feed().enabled()) {
-      if (Files.exists(rollbackDirectory(parts.config()))) {
-        FileTrees.delete(rollbackDirectory(parts.config()));
-      }
       duties.start();
     }
-    keeper.start();
+    mirror.start();
   }
 
   /** The calls of operators that it answers. */
@@ -130,13 +75,9 @@ public final class Feed implements AutoCloseable {
             request -> Archivist.saveAnywhere(request, saver, archivist));
   }
 
-  /** A snapshot of the mirror, if there is one at this position or later. */
-  public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
-    Optional<MirrorView.Ready> found =
-        mirror.ready().filter(ready -> ready.span().newest() >= position);
-    return found.isEmpty()
-        ? Optional.empty()
-        : Optional.of(Mirror.snapshot(found.get().file(), target));
+  /** What it reads. */
+  public NodeMirror mirror() {
+    return mirror;
   }
 
   /** What is kept, and how far each sink is. */
@@ -147,10 +88,7 @@ public final class Feed implements AutoCloseable {
   /** What a ready node tells, too. */
   public List<String> warnings() {
     if (!parts.config().feed().enabled()) {
-      String waiting = mirror.waiting();
-      return waiting.isEmpty() || !rollsBackAlone.getAsBoolean()
-          ? List.of()
-          : List.of("after a failover, this node needs the other server to return: " + waiting);
+      return List.of();
     }
     SinksReply now = status();
     return Stream.concat(
@@ -212,10 +150,6 @@ public final class Feed implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      duties.close();
-    } finally {
-      keeper.close();
-    }
+    duties.close();
   }
 }

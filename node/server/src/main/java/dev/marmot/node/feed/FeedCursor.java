@@ -5,6 +5,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.feed.event.EventFilter;
 import dev.marmot.node.feed.event.EventWriter;
 import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.mirror.MirrorView;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.feed.FeedGapException;
 import dev.marmot.sqlite.feed.MirrorReader;

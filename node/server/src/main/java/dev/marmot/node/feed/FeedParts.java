@@ -4,26 +4,20 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.feed.event.FeedSource;
 import dev.marmot.node.feed.event.FeedStart;
+import dev.marmot.node.mirror.MirrorView;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.SpoolSpan;
 import java.nio.charset.Charset;
-import java.nio.file.Path;
 import java.util.Optional;
 
 /**
  * What all parts of a node's feed share. Thread-safe.
  *
- * @param directory of the feed's files
  * @param options of the application's file
  * @param charset of its texts
  */
 record FeedParts(
-    NodeConfig config,
-    Path directory,
-    StoreOptions options,
-    Charset charset,
-    MirrorView view,
-    SinkBook book)
+    NodeConfig config, StoreOptions options, Charset charset, MirrorView view, SinkBook book)
     implements RetainedChanges {
   @Override
   public String waiting() {

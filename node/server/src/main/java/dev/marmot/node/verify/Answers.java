@@ -12,10 +12,13 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.content.TableHashes;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** What a reading answers. Pure functions of a reading. */
 final class Answers {
@@ -42,8 +45,10 @@ final class Answers {
     }
   }
 
-  static VerifyHashesReply hashes(Reading reading, VerifyHashesRequest request) {
-    TableHashes hashes = reading.hashes(new HashSet<>(request.getWithoutList()));
+  static VerifyHashesReply hashes(
+      Reading reading, Supplier<Optional<Reading>> mirror, VerifyHashesRequest request) {
+    Set<Long> without = new HashSet<>(request.getWithoutList());
+    TableHashes hashes = reading.hashes(without);
     VerifyHashesReply.Builder reply = VerifyHashesReply.newBuilder().setPosition(hashes.position());
     hashes
         .tables()
@@ -57,6 +62,7 @@ final class Answers {
               reply.addTables(verified);
             });
     if (request.getIndexes()) {
+      mirror.get().ifPresent(it -> compareMirror(it, hashes, without, reply));
       reply.setComparesIndexes(true);
       reading
           .indexes()
@@ -69,6 +75,20 @@ final class Answers {
                           .setProblem(digest.problem().orElse(""))));
     }
     return reply.build();
+  }
+
+  private static void compareMirror(
+      Reading mirror, TableHashes file, Set<Long> without, VerifyHashesReply.Builder reply) {
+    try {
+      // A row that only the mirror has rejected so far is about to be repaired.
+      if (without.containsAll(mirror.undecided())) {
+        reply
+            .addAllMirrorDifferences(mirror.hashes(without).differing(file).keySet())
+            .setMirrorCompared(true);
+      }
+    } catch (SqliteReplicationException e) {
+      reply.setMirrorError(String.valueOf(e.getMessage())).setMirrorCompared(true);
+    }
   }
 
   static VerifyRowsReply rows(Reading reading, VerifyRowsRequest request) {

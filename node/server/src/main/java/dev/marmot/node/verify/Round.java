@@ -46,6 +46,7 @@ final class Round implements AutoCloseable {
   private final String id = UUID.randomUUID().toString();
   private final long startNanos = System.nanoTime();
   private final Map<Integer, TableHashes> hashes = new TreeMap<>();
+  private final Map<Integer, VerifyHashesReply> replies = new TreeMap<>();
   private List<Difference> differences = List.of();
   private boolean withIndexes;
   private IndexComparison indexes = IndexComparison.NONE;
@@ -89,7 +90,7 @@ final class Round implements AutoCloseable {
         "reading the rows",
         () -> own.map(Reading::hashedRows).orElse(0L),
         () -> own.map(Reading::allRows).orElse(0L));
-    Map<Integer, VerifyHashesReply> replies = new TreeMap<>();
+
     answers(ask(keys.keySet(), node -> calls.hashes(new NodeId(node), undecided, withIndexes)))
         .forEach(
             (node, hashed) -> {
@@ -226,6 +227,8 @@ final class Round implements AutoCloseable {
               .setNode(node)
               .setAddress(member.address())
               .setAnswered(hashes.containsKey(node))
+              .setMirrorCompared(reply(node).getMirrorCompared())
+              .setMirrorDamage(mirrorDamage(node))
               .setError(errors.getOrDefault(node, "")));
     }
     for (Difference difference : differences) {
@@ -240,6 +243,23 @@ final class Round implements AutoCloseable {
     return report.addAllDifferences(indexes.differences()).build();
   }
 
+  private VerifyHashesReply reply(int node) {
+    return replies.getOrDefault(node, VerifyHashesReply.getDefaultInstance());
+  }
+
+  /** Empty if there is none. Where the files differ, too, the mirror may have the right rows. */
+  private String mirrorDamage(int node) {
+    List<String> tables =
+        reply(node).getMirrorDifferencesList().stream()
+            .filter(
+                table ->
+                    complete() && differences.stream().noneMatch(it -> it.table().equals(table)))
+            .toList();
+    return tables.isEmpty()
+        ? reply(node).getMirrorError()
+        : "it has other rows than the file in table " + String.join(", ", tables);
+  }
+
   private long tables() {
     return hashes.values().stream().flatMap(h -> h.tables().keySet().stream()).distinct().count();
   }
@@ -252,7 +272,7 @@ final class Round implements AutoCloseable {
   @Override
   public void close() {
     for (Member member : members) {
-      var unused = calls.close(member.id());
+      var unused = calls.close(member.id(), mirrorDamage(member.id().value()));
     }
   }
 }

@@ -14,8 +14,10 @@ final class Session {
   private static final Logger log = LoggerFactory.getLogger(Session.class);
 
   private final CompletableFuture<Reading> reading = new CompletableFuture<>();
+  private final CompletableFuture<Reading> mirror = new CompletableFuture<>();
   private final ExecutorService thread;
   private final long startedNanos = System.nanoTime();
+  private volatile boolean schemaAhead;
   private volatile long usedNanos = startedNanos;
 
   /**
@@ -31,6 +33,25 @@ final class Session {
     if (!reading.complete(opened)) {
       opened.close(); // given up meanwhile
     }
+  }
+
+  /** The same for the mirror at that fence. */
+  void openedMirror(Reading opened) {
+    if (!mirror.complete(opened)) {
+      opened.close();
+    }
+  }
+
+  /** Empty if the node has no mirror, or that has not come to the fence. */
+  Optional<Reading> mirror() {
+    return mirror.isDone() && !mirror.isCompletedExceptionally() && !schemaAhead
+        ? Optional.of(mirror.join())
+        : Optional.empty();
+  }
+
+  /** The file has a schema change that its mirror cannot have yet. */
+  void hasPendingSchema() {
+    schemaAhead = true;
   }
 
   void failed(RuntimeException failure) {
@@ -64,6 +85,9 @@ final class Session {
             "cannot compare: this node has cancelled the comparison; verify again"));
     reading().ifPresent(Reading::abandon);
     var unused = reading.thenAcceptAsync(Session::close, thread);
+    mirror.cancel(false);
+    mirror().ifPresent(Reading::abandon);
+    var unusedToo = mirror.thenAcceptAsync(Session::close, thread);
   }
 
   Optional<Reading> reading() {

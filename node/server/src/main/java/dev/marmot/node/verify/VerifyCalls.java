@@ -99,8 +99,9 @@ final class VerifyCalls {
     return RESEND.call(raft.to(new NodeId(node)), request, WORK);
   }
 
-  CompletableFuture<VerifyCloseReply> close(NodeId node) {
-    VerifyCloseRequest request = VerifyCloseRequest.newBuilder().setId(id).build();
+  CompletableFuture<VerifyCloseReply> close(NodeId node, String mirrorDamage) {
+    VerifyCloseRequest request =
+        VerifyCloseRequest.newBuilder().setMirrorDamage(mirrorDamage).setId(id).build();
     return CLOSE.call(raft.to(node), request, SHORT);
   }
 }

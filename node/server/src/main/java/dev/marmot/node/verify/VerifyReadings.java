@@ -10,6 +10,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,6 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +42,7 @@ public final class VerifyReadings implements AutoCloseable {
   private final SqliteReplicaStore store;
   private final ScheduledExecutorService thread;
 
+  private volatile Consumer<String> distrustMirror = why -> {};
   private volatile Latest latest = new Latest(0, System.nanoTime());
 
   @GuardedBy("this")
@@ -77,11 +81,29 @@ public final class VerifyReadings implements AutoCloseable {
     }
     Session session = session(fence.getId());
     try {
+      if (!store.schema().pending().isEmpty()) {
+        session.hasPendingSchema();
+      }
       session.opened(store.openRead());
     } catch (RuntimeException e) { // comparing must never keep a node from replicating
       log.atWarn().addKeyValue("position", position).setCause(e).log("no reading");
       session.failed(e);
     }
+  }
+
+  /**
+   * Has comparisons cover the mirror.
+   *
+   * @param distrust is told why it has to be made again
+   * @return what to call while its file stands at a fence
+   */
+  public BiConsumer<Fence, Path> coverMirror(Consumer<String> distrust) {
+    distrustMirror = distrust;
+    return (fence, mirror) -> {
+      if (fence.hasVerify() && !isOver(fence.getId())) {
+        session(fence.getId()).openedMirror(store.openRead(mirror));
+      }
+    };
   }
 
   /** What this node reads for a comparison; empty while it has not got there. */
@@ -144,13 +166,19 @@ public final class VerifyReadings implements AutoCloseable {
     return Map.ofEntries(
         VerifyCalls.KEYS.by(request -> asked(request.getId()).ask(Answers::keys)),
         VerifyCalls.HASHES.by(
-            request -> asked(request.getId()).ask(reading -> Answers.hashes(reading, request))),
+            request -> {
+              Session session = asked(request.getId());
+              return session.ask(reading -> Answers.hashes(reading, session::mirror, request));
+            }),
         VerifyCalls.ROWS.by(
             request -> asked(request.getId()).ask(reading -> Answers.rows(reading, request))),
         VerifyCalls.RESEND.by(this::resend),
         VerifyCalls.CLOSE.atOnce(
             request -> {
               end(request.getId());
+              if (!request.getMirrorDamage().isEmpty()) {
+                distrustMirror.accept(request.getMirrorDamage());
+              }
               return VerifyCloseReply.getDefaultInstance();
             }));
   }

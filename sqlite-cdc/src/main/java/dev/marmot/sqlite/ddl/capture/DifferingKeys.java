@@ -14,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -27,6 +28,9 @@ final class DifferingKeys implements AutoCloseable {
   private final Connection connection;
   private final String columns;
   private final List<CastQuery> inserts = new ArrayList<>();
+
+  /** The numbers of rebuilt tables without a key: a rowid that differs may name another row now. */
+  private final StringJoiner renumbered = new StringJoiner(",", "(", ")");
 
   /** Begins without any key. */
   DifferingKeys(Connection connection) throws SQLException {
@@ -67,6 +71,9 @@ final class DifferingKeys implements AutoCloseable {
    */
   TableComparison.Sink ofRebuilt(TableSchema table) throws SQLException {
     TableComparison.Sink keys = of(table);
+    if (table.keyKind() == TableSchema.KeyKind.ROWID) {
+      renumbered.add(Long.toString(table.id()));
+    }
     if (table.numbering() != TableSchema.Numbering.BLOCKS
         || BlockTable.blockOf(connection, table.id()).filter(it -> !it.hasSeeds()).isEmpty()) {
       return keys;
@@ -120,19 +127,26 @@ final class DifferingKeys implements AutoCloseable {
             .formatted(TABLE, former, HookSql.RESENT));
     Statements.execute(
         connection,
-        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s))"
+        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s)) AND tbl NOT IN %7$s"
             .formatted(
                 captured,
                 TABLE,
                 HookSql.RESENT,
                 columnsOf("d"),
                 columnsOf("__marmot_change_log"),
-                HookSql.POSSIBLE));
+                HookSql.POSSIBLE,
+                renumbered));
     try (Query insert =
         new Query(
             connection,
-            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %3$s,iif(chosen,-tbl-%4$d,tbl),%1$s FROM %2$s"
-                .formatted(columns, TABLE, HookSql.OWN_MARK, HookSql.NUMBERED))) {
+            "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT iif(tbl IN %5$s,%6$s,%3$s),iif(chosen,-tbl-%4$d,tbl),%1$s FROM %2$s"
+                .formatted(
+                    columns,
+                    TABLE,
+                    HookSql.OWN_MARK,
+                    HookSql.NUMBERED,
+                    renumbered,
+                    HookSql.REPLACED_MARK))) {
       StandbyTrigger.bypass(connection, insert::update);
     }
   }

@@ -12,8 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the write lock while the read snapshot is released for a checkpoint, so that no commit
- * falls into the gap and loses its before-images. Confined to the pin's lock.
+ * Holds the write lock while the read snapshot is released for a checkpoint, so that no migration
+ * falls into the gap. Confined to the pin's lock.
  */
 final class LogRestart implements AutoCloseable {
   /** An applier that has the write lock may be waiting for the caller, so this is short. */

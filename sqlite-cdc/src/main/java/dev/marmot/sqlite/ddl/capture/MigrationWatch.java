@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.ddl.capture;
 
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
@@ -73,6 +72,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private volatile @Nullable Quiet quiet;
   private @Nullable WriteTurn turn;
   private volatile Predicate<String> merges = table -> false;
+  private volatile @Nullable BeforeImages beforeImages;
 
   /** As they were when the schema was last seen to be the known one. */
   private @Nullable TableDefinitions definitions;
@@ -110,18 +110,6 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
 
     var unused = pin.renew(known.header());
-  }
-
-  /** Call when before-images are needed from now on, also if the schema is not the known one. */
-  public void supplyBeforeImages() {
-    movePin();
-    try {
-      if (options.keeps(MergeRule.PIN_AT_START)) {
-        pin.holdChanged();
-      }
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("begin the read snapshot", e);
-    }
   }
 
   /**
@@ -405,8 +393,9 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private Recognised recognise(DifferingKeys differing) throws SQLException {
     Statements.execute(connection, "BEGIN");
     try (Recognition recognition =
-        new Recognition(known, pin.before(), connection, options, differing, readers)) {
-      Recognised found = recognition.run();
+            new Recognition(known, pin.before(), connection, options, differing, readers);
+        MirrorTables mirror = mirror()) {
+      Recognised found = recognition.run(mirror);
       Statements.execute(connection, "COMMIT");
       return found;
     } finally {
@@ -414,10 +403,25 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
   }
 
-  /** Has the log, and the before-images of its rows, read before the read snapshot moves on. */
+  /**
+   * Takes the place of a missing read snapshot, unless the file's rows are not those of its
+   * position.
+   */
+  private MirrorTables mirror() throws SQLException {
+    BeforeImages images = beforeImages;
+    boolean usable =
+        pin.before().isEmpty()
+            && !memory.state().writers().hasOneWriter()
+            && memory.dropped().isEmpty()
+            && !memory.awaitsSnapshot();
+    return new MirrorTables(images != null && usable ? images.mirror() : null, connection, known);
+  }
+
+  /** Has the log read before the read snapshot moves on. */
   public void protect(WalRowids wal, BeforeImages images) {
     merges = table -> images.isActive() && images.policy().merges(table);
-    pin.supply(images);
+    beforeImages = images;
+    pin.avoidGapsIf(images::needsHandover);
     pin.protect(wal);
   }
 

@@ -6,12 +6,12 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.document.WalRowids;
-import dev.marmot.sqlite.patch.BeforeImages;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * one still has the older, so no migration can slip through between letting go and taking hold.
  *
  * <p>A reader keeps the write-ahead log from starting anew. So when that is large, the pin is let
- * go for a checkpoint; a migration in that instant finds none. Where before-images matter, the
- * write lock is held meanwhile.
+ * go for a checkpoint; a migration in that instant finds none. Where other nodes write, the write
+ * lock is held meanwhile.
  */
 public final class Pin implements AutoCloseable {
   /** Size of the write-ahead log from which on the pin is let go now and then. */
@@ -46,7 +46,7 @@ public final class Pin implements AutoCloseable {
 
   private final long frameBytes;
   private final LogRestart restart;
-  private @Nullable BeforeImages beforeImages;
+  private BooleanSupplier gapless = () -> false;
   private final LitestreamRestart litestream = new LitestreamRestart();
   private PinnedReader held;
   private PinnedReader spare;
@@ -54,11 +54,8 @@ public final class Pin implements AutoCloseable {
   private int moves;
   private Consumer<Boolean> holding = held -> {};
 
-  /**
-   * The state that is held is not the one just before the schema change; it serves only for
-   * before-images.
-   */
-  private boolean imagesOnly;
+  /** Marmot has written rows since the state that is held. */
+  private boolean outdated;
 
   /** Frames that the log had then. */
   private long waitedInVain;
@@ -102,7 +99,7 @@ public final class Pin implements AutoCloseable {
       return now;
     }
     checkpoint(); // most is copied while the state is still held
-    if (beforeImages != null && beforeImages.needsHandover()) {
+    if (gapless.getAsBoolean()) {
       boolean stuck = frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES;
       Optional<Header> after =
           stuck ? Optional.of(now) : restart.locked(() -> handOver(known, frames));
@@ -131,24 +128,9 @@ public final class Pin implements AutoCloseable {
     return now;
   }
 
-  /** Holds the present state if there is no former one, so that updates from now on merge. */
-  synchronized void holdChanged() throws SQLException {
-    BeforeImages images = beforeImages;
-    if (header == null && images != null && images.isActive()) {
-      images.locked(
-          () -> {
-            Header now = held.begin();
-            header = now;
-            imagesOnly = true;
-            images.pinBegins(held.rows(), now.cookie());
-            return true;
-          });
-    }
-  }
-
-  /** From now on the snapshot supplies these. */
-  synchronized void supply(BeforeImages images) {
-    beforeImages = images;
+  /** Sets when the write lock is worth taking, so that no migration falls into a gap. */
+  synchronized void avoidGapsIf(BooleanSupplier worthwhile) {
+    gapless = worthwhile;
   }
 
   /** False when another connection is making one. */
@@ -216,28 +198,21 @@ public final class Pin implements AutoCloseable {
 
   private Header move(Header known) throws SQLException {
     boolean release = litestream.isAwaited(spare);
-    return beforeImages == null
-        ? move(known, release)
-        : beforeImages.locked(() -> move(known, release));
-  }
 
-  private Header move(Header known, boolean release) throws SQLException {
     Header now = spare.begin();
     boolean moved = false;
     try {
       if (now.equals(known) && release) {
         letGo();
       } else if (now.equals(known)) {
-        if (beforeImages != null) {
-          beforeImages.pinMoves(spare.rows(), now.cookie());
-        }
+
         holding.accept(true);
         endHeld();
         PinnedReader former = held;
         held = spare;
         spare = former;
         header = now;
-        imagesOnly = false;
+        outdated = false;
         moved = true;
       }
       return now;
@@ -250,12 +225,12 @@ public final class Pin implements AutoCloseable {
 
   /**
    * The same after Marmot itself has written rows. An older state would show them as changes of the
-   * application, so it serves only for before-images.
+   * application, so it is released.
    */
   public synchronized Header renewAfterOwnWrite(Header known) throws SQLException {
-    imagesOnly = true;
+    outdated = true;
     Header now = renew(known);
-    if (imagesOnly && (beforeImages == null || !beforeImages.isActive())) {
+    if (outdated) {
       letGo();
     }
     return now;
@@ -281,14 +256,12 @@ public final class Pin implements AutoCloseable {
 
   /** The file as it was; empty when there is no such state. Valid until the next call. */
   public synchronized Optional<Connection> before() {
-    return header == null || imagesOnly ? Optional.empty() : Optional.of(held.connection());
+    return header == null || outdated ? Optional.empty() : Optional.of(held.connection());
   }
 
   /** Lets the state go. */
   public synchronized void letGo() throws SQLException {
-    if (beforeImages != null) {
-      beforeImages.pinEnds();
-    }
+
     holding.accept(false);
     endHeld();
   }

@@ -123,7 +123,8 @@ final class PinKeeper implements AutoCloseable {
 
   /** A schema change cannot be captured without the write lock, which the checkpoint holds. */
   static void release(Pin pin) throws SQLException {
-    log.info("read snapshot released for a checkpoint: rebuilt tables will be sent whole");
+    log.info(
+        "read snapshot released for a checkpoint: without a mirror, rebuilt tables will be sent whole");
     pin.letGo();
   }
 

@@ -3,7 +3,6 @@ package dev.marmot.sqlite.ddl.capture;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.state.Header;
-import dev.marmot.sqlite.patch.SnapshotReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 
@@ -18,8 +17,7 @@ record PinnedReader(
     Query userVersion,
     Query applicationId,
     Query ends,
-    Query log,
-    SnapshotReader rows)
+    Query log)
     implements AutoCloseable {
 
   static PinnedReader open(DatabaseFile file) throws SQLException {
@@ -34,8 +32,7 @@ record PinnedReader(
               new Query(connection, "PRAGMA main.user_version"),
               new Query(connection, "PRAGMA main.application_id"),
               new Query(connection, "ROLLBACK"),
-              new Query(connection, "PRAGMA main.wal_checkpoint(NOOP)"),
-              new SnapshotReader(connection));
+              new Query(connection, "PRAGMA main.wal_checkpoint(NOOP)"));
       done = true;
       return reader;
     } finally {

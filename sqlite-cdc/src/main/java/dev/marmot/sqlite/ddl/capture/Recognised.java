@@ -15,6 +15,7 @@ import java.util.Map;
  * @param header of the moment at which the file was read
  * @param newestSeq newest row of the change log at that moment
  * @param formerSeq newest row of the change log that the former state is known to contain
+ * @param watched whether a read snapshot has shown the former state
  * @param late rows of other nodes that arrived after a tool had copied their table
  */
 record Recognised(
@@ -23,6 +24,7 @@ record Recognised(
     List<Table> tables,
     long newestSeq,
     long formerSeq,
+    boolean watched,
     LateRows late) {
   Recognised {
     tables = List.copyOf(tables);

@@ -117,13 +117,21 @@ final class Recognition implements AutoCloseable {
   }
 
   Recognised run() throws SQLException {
+    return run(new MirrorTables(null, now, known));
+  }
+
+  /**
+   * @param mirror has the former rows where no read snapshot does
+   */
+  Recognised run(MirrorTables mirror) throws SQLException {
     FileSchema schema = known.schema();
     Map<String, MigratedTable> counterparts = Counterparts.of(schema, known.numbers(), present);
     Map<Long, MigratedTable> identified = new LinkedHashMap<>();
     Map<Long, Long> ids = new HashMap<>();
     for (Map.Entry<String, Table> entry : present.tables().entrySet()) {
       Optional<ColumnMatch> match = match(counterparts.get(entry.getKey()), entry.getValue());
-      MigratedTable table = match.isPresent() ? stays(match.get()) : create(entry.getValue());
+      MigratedTable table =
+          match.isPresent() ? stays(match.get(), mirror) : create(entry.getValue());
       identified.put(table.id(), table);
       ids.put(entry.getValue().named().id(), table.id());
     }
@@ -150,7 +158,8 @@ final class Recognition implements AutoCloseable {
             schema.usedIds(),
             schema.changes(),
             schema.version());
-    return new Recognised(present.header(), after, tables, ChangeLog.newest(now), formerSeq, late);
+    return new Recognised(
+        present.header(), after, tables, ChangeLog.newest(now), formerSeq, then.isPresent(), late);
   }
 
   private Optional<ColumnMatch> match(@Nullable MigratedTable was, Table is) {
@@ -178,7 +187,7 @@ final class Recognition implements AutoCloseable {
             .toList());
   }
 
-  private MigratedTable stays(ColumnMatch match) throws SQLException {
+  private MigratedTable stays(ColumnMatch match, MirrorTables mirror) throws SQLException {
     TableSchema is = match.after().schema();
     long number = known.numbers().getOrDefault(match.known().id(), 0L);
     long statements = present.header().cookie() - known.header().cookie();
@@ -192,11 +201,24 @@ final class Recognition implements AutoCloseable {
     Optional<ColumnMatch> proven = sameTriggers ? unlogged.provenColumns() : Optional.empty();
     SameTable same = new SameTable(proven.orElse(match), known.schema(), now);
     boolean logged =
-        (proven.isPresent()
-                && unlogged.noRowVanished(hasNewUniqueIndex(match), options.maxRowBytes()))
+        (proven.isPresent() && unlogged.noRowVanished(hasNewUniqueIndex(match)))
             || (number == is.id() && !options.keeps(SchemaRule.ALTERED_TABLES_ARE_COMPARED));
     if (!logged && was.isPresent()) {
-      return compare(same, proven.orElse(match), was.get(), number);
+      return compare(
+          same,
+          proven.orElse(match),
+          new EarlierTable.InSnapshot(
+              was.get().connection(), was.get().table().schema(), options.maxRowBytes()),
+          number);
+    }
+    try {
+      Optional<EarlierTable> mirrored = logged ? Optional.empty() : mirror.open(match.known());
+      if (mirrored.isPresent()) {
+        return compare(same, proven.orElse(match), mirrored.get(), number);
+      }
+    } catch (SQLException e) {
+      mirror.failed(e);
+      throw e;
     }
     MigratedTable table = same.identify(Optional.empty());
     boolean likelySame =
@@ -224,14 +246,12 @@ final class Recognition implements AutoCloseable {
   }
 
   /** Notes every row that differs from what the other nodes make of the former one. */
-  private MigratedTable compare(SameTable same, ColumnMatch match, FormerTable was, long number)
+  private MigratedTable compare(SameTable same, ColumnMatch match, EarlierTable was, long number)
       throws SQLException {
     TableSchema is = match.after().schema();
-    try (TableComparison rows =
-        new TableComparison(
-            was.connection(), was.table().schema(), now, is, options.maxRowBytes())) {
+    try (TableComparison rows = new TableComparison(was, now, is, options.maxRowBytes())) {
       MigratedTable table = same.identify(Optional.of(rows));
-      RowMapping mapping = new RowMapping(was.table(), match.known(), match.after(), table, stored);
+      RowMapping mapping = new RowMapping(was.shape(), match.known(), match.after(), table, stored);
       rows.differences(
           mapping,
           is.keyKind() == TableSchema.KeyKind.DECLARED

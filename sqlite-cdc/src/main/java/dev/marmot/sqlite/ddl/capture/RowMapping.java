@@ -1,11 +1,12 @@
 package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.ddl.capture.Layout.Column;
 import dev.marmot.sqlite.ddl.capture.Layout.Table;
+import dev.marmot.sqlite.ddl.model.ColumnDeclarations;
 import dev.marmot.sqlite.ddl.model.MigratedColumn;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
-import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -29,10 +30,16 @@ final class RowMapping {
    * @param target as it is
    */
   RowMapping(
-      Table before, MigratedTable known, Table after, MigratedTable target, StoredValues stored) {
+      TableShape before,
+      MigratedTable known,
+      Table after,
+      MigratedTable target,
+      StoredValues stored) {
     this.stored = stored;
-    List<String> names = new ArrayList<>(RowReader.keyNames(before.schema()));
-    names.addAll(before.schema().columns());
+    ColumnDeclarations declared = ColumnDeclarations.of(known);
+    List<String> names = new ArrayList<>(before.keyColumns());
+    names.addAll(before.columns());
+    int first = before.rowidKey() ? 1 : 0;
     for (String name : after.schema().columns()) {
       MigratedColumn column = target.column(name).orElseThrow();
       Optional<MigratedColumn> was = known.column(column.id());
@@ -40,14 +47,14 @@ final class RowMapping {
         cells.add(new Cell(-1, column.fill(), null, false));
         continue;
       }
-      Column from = before.column(was.get().name()).orElseThrow();
+      String from = was.get().name();
       Column is = after.column(name).orElseThrow();
       String affinity = is.affinity();
       cells.add(
           new Cell(
-              names.indexOf(from.name()),
+              first + names.indexOf(from),
               column.fill(),
-              affinity.equals(from.affinity()) ? null : affinity,
+              affinity.equals(declared.affinity(from)) ? null : affinity,
               is.notNull()));
     }
   }

@@ -80,7 +80,9 @@ final class SchemaAdoption {
       }
     }
     if (options.keeps(SchemaRule.DIFFERING_ROWS_ARE_SENT)) {
-      differing.log(Math.max(captured, file.formerSeq()), file.formerSeq());
+      differing.log(
+          file.watched() ? Math.max(captured, file.formerSeq()) : file.formerSeq(),
+          file.formerSeq());
     }
     for (Recognised.Table table : file.tables()) {
       logUnknown(table, known, captured, ids);
@@ -130,11 +132,11 @@ final class SchemaAdoption {
     }
     // Otherwise a version on its way would replace what was written while there were no triggers.
     boolean outdated = table.rebuilt() && options.keeps(MergeRule.REBUILDS_OUTDATE_SENT_ROWS);
-    if (unknown
-        ? !spared || outdated
-        : table.rows() != Rows.LOGGED && captured > file.formerSeq()) {
+    // An earlier process may have sent any of them.
+    long sent = unknown || !file.watched() ? file.newestSeq() : captured;
+    if (unknown ? !spared || outdated : table.rows() != Rows.LOGGED && sent > file.formerSeq()) {
       // They may be on their way with values that the former state does not show.
-      written.resend(connection, unknown ? file.newestSeq() : captured, unknown ? spared : merging);
+      written.resend(connection, sent, unknown ? spared : merging);
     }
     if (unknown && options.keeps(SchemaRule.UNCERTAIN_TABLES_ARE_COMPARED)) {
       UncertainTable.note(connection, table.id(), ids.getAsLong());

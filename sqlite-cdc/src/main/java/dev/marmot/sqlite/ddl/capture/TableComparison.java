@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * <p>SQLite finds the counterpart of each row by its key, so it alone decides which keys are equal.
  */
 final class TableComparison implements AutoCloseable {
-  private final Connection then;
+
   private final Connection now;
-  private final TableSchema before;
+
   private final TableSchema after;
-  private final RowReader former;
+  private final EarlierTable former;
   private final RowReader present;
 
   /**
@@ -32,13 +32,12 @@ final class TableComparison implements AutoCloseable {
    *
    * @param mostBytes larger rows never travel, so they are not read
    */
-  TableComparison(
-      Connection then, TableSchema before, Connection now, TableSchema after, long mostBytes) {
-    this.then = then;
+  TableComparison(EarlierTable former, Connection now, TableSchema after, long mostBytes) {
+
     this.now = now;
-    this.before = before;
+
     this.after = after;
-    this.former = new RowReader(then, before, mostBytes);
+    this.former = former;
     this.present = new RowReader(now, after, mostBytes);
   }
 
@@ -50,7 +49,7 @@ final class TableComparison implements AutoCloseable {
    */
   void values(List<String> columns, List<String> presentColumns, Visitor visitor)
       throws SQLException {
-    int[] was = columns.stream().mapToInt(before.columns()::indexOf).toArray();
+    int[] was = columns.stream().mapToInt(former.shape().columns()::indexOf).toArray();
     int[] is = presentColumns.stream().mapToInt(after.columns()::indexOf).toArray();
     pairs(
         (row, found) ->
@@ -69,7 +68,9 @@ final class TableComparison implements AutoCloseable {
   }
 
   /** Whether both states have the same number of rows, apart from those with these keys. */
-  boolean hasAsManyBesides(LoggedKeys logged) throws SQLException {
+  static boolean hasAsManyBesides(
+      Connection then, TableSchema before, Connection now, LoggedKeys logged) throws SQLException {
+    TableSchema after = logged.table();
     long[] surplus = {count(now, after) - count(then, before)};
     try (RowReader keysThen = new RowReader(then, keyOnly(before), Long.MAX_VALUE);
         RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
@@ -101,27 +102,27 @@ final class TableComparison implements AutoCloseable {
    */
   void differences(RowMapping mapping, boolean rowids, Sink keys) throws SQLException {
     long[] common = new long[1];
+    long[] largest = new long[1];
     pairs(
         (was, is) -> {
           common[0] += is == null ? 0 : 1;
-          if (is == null || !same(mapping, was, is) || (rowids && was.rowid() != is.rowid())) {
+          largest[0] =
+              was.key().get(0) instanceof SqliteValue.Int key
+                  ? Math.max(largest[0], key.value())
+                  : largest[0];
+          if ((is == null || !same(mapping, was, is) || (rowids && was.rowid() != is.rowid()))
+              && !former.isUnreliable(was.key())) {
             keys.add(is == null ? was.key() : is.key());
           }
           return true;
         });
     if (count(now, after) != common[0]) {
-      added(keys);
+      added(keys, after.keyKind() == TableSchema.KeyKind.ROWID_ALIAS ? largest[0] : Long.MAX_VALUE);
     }
   }
 
   private void pairs(Pairs visitor) throws SQLException {
-    try (Query all = new Query(then, former.selectAll())) {
-      all.whileTrue(
-          row -> {
-            StoredRow was = former.read(row);
-            return visitor.visit(was, present.find(was.key()));
-          });
-    }
+    former.forEach(was -> visitor.visit(was, present.find(was.key())));
   }
 
   private static boolean same(RowMapping mapping, StoredRow was, StoredRow is) throws SQLException {
@@ -130,20 +131,18 @@ final class TableComparison implements AutoCloseable {
         && (!was.whole() || mapping.values(was).equals(is.values()));
   }
 
-  private void added(Sink keys) throws SQLException {
-    try (RowReader keysThen = new RowReader(then, keyOnly(before), Long.MAX_VALUE);
-        RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
+  private void added(Sink keys, long largest) throws SQLException {
+    try (RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
         Query all = new Query(now, keysNow.selectAll())) {
-      long largest =
-          before.keyKind() == TableSchema.KeyKind.ROWID_ALIAS
-              ? Statements.number(then, "SELECT max(rowid) FROM main." + Sql.quote(before.name()))
-              : Long.MAX_VALUE;
       all.forEach(
           row -> {
             List<SqliteValue> key = keysNow.read(row).key();
+            if (former.find(key) != null || former.isUnreliable(key)) {
+              return;
+            }
             if (key.get(0) instanceof SqliteValue.Int number && number.value() > largest) {
               keys.appended(key);
-            } else if (keysThen.find(key) == null) {
+            } else {
               keys.add(key);
             }
           });

@@ -124,21 +124,14 @@ record UnloggedChanges(
    *
    * @param stricter the table has a UNIQUE constraint that it did not have
    */
-  boolean noRowVanished(boolean stricter, long mostBytes) throws SQLException {
+  boolean noRowVanished(boolean stricter) throws SQLException {
     if ((oneStatement && !stricter) || !logged.any(now)) {
       return true;
     }
     if (former.isEmpty()) {
       return false;
     }
-    try (TableComparison rows =
-        new TableComparison(
-            former.get().connection(),
-            former.get().table().schema(),
-            now,
-            table().schema(),
-            mostBytes)) {
-      return rows.hasAsManyBesides(logged);
-    }
+    return TableComparison.hasAsManyBesides(
+        former.get().connection(), former.get().table().schema(), now, logged);
   }
 }

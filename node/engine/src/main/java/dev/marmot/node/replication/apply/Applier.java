@@ -47,6 +47,7 @@ public final class Applier {
   private final Echoes echoes;
   private final Migrations migrations;
   private final Fencing fencing;
+  private MirrorGate mirror = MirrorGate.NONE;
   private @Nullable WriterWindow window;
   private RecentMoves moves = new RecentMoves();
   private long heldNanos;
@@ -81,6 +82,11 @@ public final class Applier {
         new Migrations(store.state().file(), store.hasPendingRows(), store.state().position());
   }
 
+  /** Call before the first step. */
+  public void follow(MirrorGate gate) {
+    mirror = gate;
+  }
+
   /**
    * Applies what is next, in one transaction, and retries held rows if that is due, in another.
    * Returns false when there is nothing to do now.
@@ -99,6 +105,7 @@ public final class Applier {
   }
 
   private boolean applyNext(int mostRows) {
+    mirror.prepare();
     echoes.look();
     boolean retried = retryHeld();
     heldNanos = retried ? heldRetry.heldNanos() : 0;
@@ -120,15 +127,15 @@ public final class Applier {
       return true; // the plan is made again
     }
     if (waits || !echoes.areFew() || (plan.standsAlone() && !echoes.isEmpty())) {
-      settle();
-      return true; // here, too
+      return settle(); // here, too
     }
     List<OrderedSchema> schema =
         changes.stream()
             .map(Migration::schema)
             .filter(change -> !change.changes().isEmpty())
             .toList();
-    if (!schema.isEmpty() && !observer.mayFollow(schema)) {
+    if ((!schema.isEmpty() && !observer.mayFollow(schema))
+        || !mirror.reaches(plan.last().index())) {
       return retried;
     }
     observer.writing();
@@ -137,6 +144,8 @@ public final class Applier {
     } else {
       migrate(changes, plan);
     }
+    mirror.prepare(); // tables may merge from now on
+
     return true;
   }
 
@@ -187,12 +196,12 @@ public final class Applier {
   /**
    * Writes to the file what waits in memory, or the oldest part of it.
    *
-   * @return false when nothing does
+   * @return false when nothing does, or the mirror cannot follow yet
    */
   @CanIgnoreReturnValue
   public boolean settle() {
     echoes.look();
-    if (echoes.isEmpty()) {
+    if (echoes.isEmpty() || !mirror.reaches(state().position())) {
       return false;
     }
     observer.writing();
@@ -285,10 +294,14 @@ public final class Applier {
     settleAll();
     ReplicaState mine = store.state();
     long needed = fencing.snapshotNeeded().orElse(mine.position() + (anew ? 0 : 1));
-    if (snapshot.state().position() < needed) {
+    if (snapshot.state().position() < Math.max(needed, state().position())) {
       return false;
     }
-    fencing.install(file, snapshot, () -> install(file, snapshot, mine, anew));
+    mirror.install(
+        snapshot,
+        anew,
+        () -> fencing.install(file, snapshot, () -> install(file, snapshot, mine, anew)));
+    mirror.prepare();
     return true;
   }
 
@@ -303,6 +316,8 @@ public final class Applier {
     try (InstallTransaction tx = file.install(snapshot, observer::removing)) {
       new InstallRules(tx, writers, self, rules).install(mine, theirs, anew);
       tx.commit();
+    } finally {
+      echoes.tried(); // the snapshot has those that could not be written
     }
     fencing.installed();
     chunks.dropSettled();

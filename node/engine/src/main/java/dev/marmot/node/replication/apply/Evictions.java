@@ -47,8 +47,7 @@ record Evictions(
     }
     List<RowImage> shadowed = takeShadowed(RowidRules.newKeys(moves(evicted)));
     if (!shown.isEmpty()) {
-      Runnable moves = () -> moveStored(shown);
-      tx.merging().ifPresentOrElse(it -> it.evict(moves), moves);
+      moveStored(shown);
     }
     shadowed.forEach(this::putBack);
   }
@@ -111,6 +110,7 @@ record Evictions(
           RowImage there = follow(parked.image(), keys);
           if (!there.sameContent(parked.image())) {
             tx.unpark(parked);
+            noteVacated(parked.image(), there);
             tx.row(there).park(parked.origin());
           }
         });
@@ -118,6 +118,7 @@ record Evictions(
       RowImage there = follow(held.image(), keys);
       if (!there.sameContent(held.image())) {
         tx.row(held.image()).unhold();
+        noteVacated(held.image(), there);
         tx.row(there).hold(held.origin(), held.reason());
       }
     }
@@ -127,10 +128,17 @@ record Evictions(
       if (!there.sameContent(image)) {
         tx.row(image).unhide();
         tx.row(image).unskip();
+        noteVacated(image, there);
         taken.add(there);
       }
     }
     return taken;
+  }
+
+  private void noteVacated(RowImage image, RowImage there) {
+    if (image.keyHash() != there.keyHash()) {
+      tx.merging().ifPresent(target -> target.vacated(image));
+    }
   }
 
   private RowImage follow(RowImage image, NewKeys keys) {

@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
@@ -13,6 +14,7 @@ import dev.marmot.sqlite.RowMove;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a snapshot does to the rows and the bookkeeping of this node
@@ -38,14 +40,18 @@ final class InstallRules {
    * @param inDoubt whether the rows of this file may not be those of its position
    */
   void install(ReplicaState mine, ReplicaState theirs, boolean inDoubt) {
+    LastApplied last = theirs.lastOf(self);
+    LastApplied own = last.file() == mine.file() ? last : LastApplied.NONE;
+    if (own.maxSeq() > mine.newestOwnSeq()) {
+      tx.rows().ifPresent(rows -> readOutbox(rows, own.maxSeq()));
+    }
     if (rules.keep(Rule.INSTALL_WITH_BOOKKEEPING)) {
       theirs.last().forEach(tx::last);
       theirs.minEpoch().forEach(tx::minEpoch);
       tx.replaceWriters();
       tx.replaceMoves();
     }
-    LastApplied last = theirs.lastOf(self);
-    LastApplied own = last.file() == mine.file() ? last : LastApplied.NONE;
+
     ForeignKeyRepair.Cause cause =
         new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
     Optional<InstallMerging> merging =
@@ -80,6 +86,28 @@ final class InstallRules {
     tx.uniteConflicts();
     merging.ifPresent(InstallMerging::after);
     tx.position(theirs.term(), theirs.position());
+  }
+
+  /** Its rows may have been captured before moves that this file has applied. */
+  private void readOutbox(ApplyTransaction rows, long maxSeq) {
+    rows.merging()
+        .orElseThrow()
+        .readOutbox(
+            maxSeq,
+            (sent, base) -> {
+              NewKeys keys =
+                  (table, key) ->
+                      Stream.concat(
+                              rows.moveOf(self, table, key).stream(),
+                              rows
+                                  .moveOf(RowMove.EVICTED, table, key)
+                                  .filter(it -> it.file() != self)
+                                  .stream())
+                          .filter(move -> move.position() > base)
+                          .mapToLong(RowMove::to)
+                          .findFirst();
+              return RowidRules.follow(rows, rules, sent, keys, keys);
+            });
   }
 
   /** Under a key that both name, this file has its own row. */

@@ -3,6 +3,7 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -12,11 +13,12 @@ import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.PreparedMigration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Applies the order log to a mirror, by the rules of the {@link Applier}. No application is in the
  * way there, so nothing waits, and all that happens belongs to a position
- * (docs/internals/feed.md#the-mirror). Confined to one thread; of no use after a failure.
+ * (docs/internals/merging.md#the-mirror). Confined to one thread; of no use after a failure.
  */
 public final class MirrorApplier {
   /** No node has this id: every change set is somebody else's. */
@@ -43,8 +45,19 @@ public final class MirrorApplier {
 
   /** Applies what is next; false when there is nothing to do now. */
   public boolean step() {
+    return step(fence -> {});
+  }
+
+  /** The same, and tells of each fence while the mirror stands exactly there */
+  public boolean step(Consumer<Fence> fences) {
     Optional<Plan> next = planner.next(store.state(), MOST_ROWS);
-    next.ifPresent(this::apply);
+    next.ifPresent(
+        plan -> {
+          apply(plan);
+          plan.actions()
+              .filter(Plan.Action.Fire.class::isInstance)
+              .forEach(it -> fences.accept(((Plan.Action.Fire) it).fence()));
+        });
     return next.isPresent();
   }
 

@@ -273,14 +273,7 @@ public final class Planner {
     decodedBytes = 0;
     decodedRows = 0;
     return changeSet(
-        id,
-        record,
-        load(index, id, record)
-            .orElseThrow(
-                () ->
-                    new IllegalStateException(
-                        "cannot read change set %s now: a raft log is being opened again; it is tried again"
-                            .formatted(id))));
+        id, record, load(index, id, record).orElseThrow(() -> new PartUnavailableException(id)));
   }
 
   private boolean hasChunks(ChangeSetId id, Record record) {

@@ -140,7 +140,10 @@ final class Simulator implements AutoCloseable {
         }
       }
       case 12 -> process.applier.settle();
-      case 13 -> server.time.runBackground();
+      case 13 -> {
+        server.time.runBackground();
+        process.followLog(server.time.millis() % 2 == 0);
+      }
       case 14 -> fetchSnapshot(server);
       default -> {
         roles.step(server);
@@ -266,6 +269,7 @@ final class Simulator implements AutoCloseable {
       if (isIdle()) {
         servers.forEach(it -> it.process().endDonation());
         servers.forEach(SqliteServer::synced);
+        servers.forEach(it -> it.process().checkMirror());
         return;
       }
     }
@@ -278,6 +282,7 @@ final class Simulator implements AutoCloseable {
       applications.read(server.id);
     }
     server.confirm();
+    process.followLog(true);
     fetchSnapshot(server);
     roles.step(server);
   }

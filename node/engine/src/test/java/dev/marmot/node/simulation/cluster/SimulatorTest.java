@@ -67,7 +67,7 @@ final class SimulatorTest {
   @ParameterizedTest
   @Tag("slow")
   @CsvSource({
-    "STATED_FALLBACK, OVERWRITTEN_VALUE, 2, PATCHES KILL",
+    "STATED_FALLBACK, OVERWRITTEN_VALUE, 2, PATCHES MODE_SWITCHES",
     "REBUILT_TABLE_LEAVES_ITS_BLOCK, CHANGED_KEY, 13, SCHEMA PARTITION",
   })
   void expectedFailure_stillHappens(KnownFault fault, Finding.Kind kind, long seed, String parts) {
@@ -81,7 +81,6 @@ final class SimulatorTest {
   @CsvSource({
     "DELTAS, 1, COUNTERS",
     "UNALTERED_TABLES_MERGE, 1, COUNTERS VACUUM",
-    "RENUMBERING_SPARES_OTHERS, 1, COUNTERS KEYLESS",
     "DIFF_AFTER_FLIGHT, 1, COUNTERS",
     "GROUPS, 2, CHECKS",
     "CONFLICT_BY_VALUE, 2, PATCHES",

@@ -1,6 +1,11 @@
 package dev.marmot.node.simulation.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.mirror.MirrorKeeper;
+import dev.marmot.node.mirror.MirrorUses;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.WatchedLogs;
 import dev.marmot.node.replication.apply.Applier;
@@ -22,8 +27,10 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +52,7 @@ final class SqliteProcess implements AutoCloseable {
   final Interrupted interrupted;
   final Applier applier;
   final Skips skips;
+  final MirrorKeeper mirror;
   private final int id;
   private final ProtocolRules rules;
   private final ReplicaStore watched;
@@ -71,6 +79,13 @@ final class SqliteProcess implements AutoCloseable {
     chunks = new ChunkIndex(store::state, rules);
     skips = new Skips(watched, rules);
     logs = server.raft.start(chunks, skips, random);
+    mirror =
+        new MirrorKeeper(
+            store,
+            logs,
+            chunks,
+            MirrorFiles.of(Path.of(server.file + ".mirror"), "", server.file, store),
+            new MirrorUses() {});
     EpochCounter epochs = server.raft.epochs();
     OrderedLogs checked =
         new WatchedLogs(
@@ -84,6 +99,7 @@ final class SqliteProcess implements AutoCloseable {
                 epochs::hasOpened,
                 epochs::isForeign));
     applier = new Applier(id, checked, watched, chunks, MAX_ROWS, rules, new Applier.Observer() {});
+    applier.follow(mirror);
     origin =
         new Origin(
             id,
@@ -115,6 +131,8 @@ final class SqliteProcess implements AutoCloseable {
             StoreOptions.DEFAULT_CONFLICT_ROWS,
             defaults.poll(),
             server.time)
+        // In some schedules every pending key is beyond the limit, as in a long backlog.
+        .withHistoryBytes(mix.seed() % 8 == 7 ? 0 : defaults.historyBytes())
         .withKeysOf(new KeyOwner(server.id, Set.of(1, 2, 3)))
         .withSchema(
             new SchemaPace(
@@ -145,6 +163,14 @@ final class SqliteProcess implements AutoCloseable {
       store.reserveKeys(() -> {});
     }
     return more;
+  }
+
+  /** The mirror's own thread. */
+  void followLog(boolean maintains) {
+    if (maintains) {
+      mirror.maintain(watched::sync);
+    }
+    var unused = mirror.step(position());
   }
 
   /** Fetches the entries that this node's conflict log lacks. */
@@ -218,6 +244,19 @@ final class SqliteProcess implements AutoCloseable {
     return store.schema().settled() && store.newestSeq() <= applier.state().newestOwnSeq();
   }
 
+  /** Call while the cluster is idle. */
+  void checkMirror() {
+    if (store.policy().merges()) {
+      assertThat(mirror.warning()).isEmpty();
+      try (Reading file = store.openRead();
+          Reading copy = store.openRead(mirror.view().ready().orElseThrow().file())) {
+        assertThat(copy.hashes(Set.of()).differing(file.hashes(Set.of())).keySet())
+            .as("tables that differ in the mirror of n%d", id)
+            .isEmpty();
+      }
+    }
+  }
+
   boolean isReady() {
     return origin.progress().ready();
   }
@@ -240,6 +279,7 @@ final class SqliteProcess implements AutoCloseable {
   @Override
   public void close() {
     endDonation();
+    mirror.close();
     store.close();
   }
 

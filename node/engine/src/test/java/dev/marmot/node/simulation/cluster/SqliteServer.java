@@ -95,7 +95,7 @@ final class SqliteServer implements Interrupted.Listener {
   void start() {
     note("starts");
     process = new SqliteProcess(this, mix, random);
-    applications.round().started(id);
+
     synced();
   }
 
@@ -154,7 +154,6 @@ final class SqliteServer implements Interrupted.Listener {
       process.close();
       process = null;
       unconfirmed.clear();
-      applications.round().stopped(id);
     }
   }
 

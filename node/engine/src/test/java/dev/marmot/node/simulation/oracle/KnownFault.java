@@ -11,12 +11,12 @@ import java.util.stream.Stream;
  * limited to the rows and circumstances that cause it. Delete a constant when its fault is fixed.
  */
 public enum KnownFault {
-  /** Without its before-image, an update overwrites other nodes' columns. */
+  /** A primary sends whole rows, which overwrite other nodes' columns around a switch. */
   STATED_FALLBACK {
     @Override
     boolean explains(Finding finding, Round round) {
       return (finding.is(Kind.OVERWRITTEN_VALUE)
-              || (finding.is(Kind.WRONG_COUNTER) && round.losesIncrements(finding.table())))
+              || (finding.is(Kind.WRONG_COUNTER) && round.losesIncrements()))
           && round.writers(finding.row()).count() > 1
           && round
               .writers(finding.row())

@@ -83,10 +83,10 @@ final class OracleTest {
   void wholeUpdate_needsACauseOnItsOwnNode() {
     commit(1, Workload.COUNTERS, "UPDATE account SET n=n");
     round.wholeUpdates.add(new Round.WholeUpdate(1, "account", "account1"));
-    round.stopped(2);
+    round.primary(2);
     assertThat(findings()).containsExactly(Kind.SENT_WHOLE);
 
-    round.stopped(1);
+    round.primary(1);
 
     assertThat(findings()).isEmpty();
   }

@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -45,10 +44,9 @@ public final class Round {
 
   private final Set<Commit> confirmed = new HashSet<>();
   private final Set<Commit> durable = new HashSet<>();
-  private final Set<Commit> interrupted = new HashSet<>();
+
   private final Set<Commit> onLostDisk = new HashSet<>();
-  private final Set<Integer> down = new HashSet<>();
-  private final Set<Integer> restarted = new HashSet<>();
+
   private final Set<Integer> primaries = new HashSet<>();
   private final Set<Integer> fenced = new HashSet<>();
 
@@ -59,25 +57,11 @@ public final class Round {
 
   void add(Commit commit) {
     commits.add(commit);
-    if (down.contains(commit.node())) {
-      interrupted.add(commit);
-    }
   }
 
   /** Marmot has reported that the commit is on a majority, so no fault may lose it. */
   public void confirmed(Commit commit) {
     confirmed.add(commit);
-  }
-
-  /** The node's process has ended. */
-  public void stopped(int node) {
-    down.add(node);
-    restarted.add(node);
-    of(node).forEach(interrupted::add);
-  }
-
-  public void started(int node) {
-    down.remove(node);
   }
 
   /** Everything in the node's file survives a power loss. */
@@ -129,31 +113,14 @@ public final class Round {
     return !primaries.isEmpty();
   }
 
-  /**
-   * Whether the manual allows this: the node was the only writer, Marmot was stopped after or while
-   * the application wrote the row, or it was restarted around a migration of the row's table.
-   */
+  /** Whether the manual allows this: the node was the only writer. */
   boolean hasStatedCause(WholeUpdate update) {
-    boolean anyRow = update.row().isEmpty();
-    return primaries.contains(update.node())
-        || of(update.node())
-            .anyMatch(it -> interrupted.contains(it) && (anyRow || it.names(update.row())))
-        || migratedAroundRestart(update.node(), update.table());
+    return primaries.contains(update.node());
   }
 
-  private boolean migratedAroundRestart(int node, String table) {
-    return restarted.contains(node)
-        && of(node).anyMatch(it -> it.altered().equals(Optional.of(table)));
-  }
-
-  /** Whether the manual allows that: a switch was forced, or the table may have been resent. */
-  boolean losesIncrements(String table) {
-    return !fenced.isEmpty()
-        || restarted.stream()
-            .flatMap(this::of)
-            .anyMatch(
-                it ->
-                    !it.sql().contains(" ADD COLUMN ") && it.altered().equals(Optional.of(table)));
+  /** Whether the manual allows that: a switch was forced. */
+  boolean losesIncrements() {
+    return !fenced.isEmpty();
   }
 
   /** The nodes whose applications have named the row; all writers for an empty token. */

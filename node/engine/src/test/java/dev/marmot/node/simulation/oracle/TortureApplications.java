@@ -78,7 +78,7 @@ public final class TortureApplications {
       case "pause" -> writing = false;
       case "mark" -> marked = List.copyOf(round.commits);
       case "confirm" -> marked.forEach(round::confirmed);
-      case "stopped" -> round.stopped(node);
+
       case "primary" -> round.primary(node);
       case "fenced" -> round.fenced(node);
       case "whole" -> round.wholeUpdates.add(new Round.WholeUpdate(node, "", ""));

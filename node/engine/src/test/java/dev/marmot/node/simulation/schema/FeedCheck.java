@@ -111,6 +111,7 @@ final class FeedCheck {
   /** Whether it came to the end of the log. */
   private boolean live(Path file, BooleanSupplier dies) {
     try (Mirror mirror = Mirror.open(file, OPTIONS)) {
+      mirror.feed(true);
       SharedLogs.Copy copy = logs.new Copy();
       ChunkIndex chunks = new ChunkIndex(mirror.replica()::state, ProtocolRules.ALL);
       copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.replication.Donation;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.SqliteValue;
@@ -59,6 +60,7 @@ final class MergeScriptsTest {
   @TempDir Path directory;
   private final Set<Integer> lagging = new HashSet<>();
   private @Nullable Donation donation;
+  private boolean losesMirror;
 
   private static Map<String, List<String>> read() {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
@@ -138,6 +140,7 @@ final class MergeScriptsTest {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
       case "rest", "feed", "restored", "blocks", "format" -> cluster.rest();
+      case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
       case "resume" -> cluster.logs.resume();
       case "identities" -> checkIdentities(cluster);
@@ -174,7 +177,12 @@ final class MergeScriptsTest {
       case "leads" -> cluster.makePrimary(node.id);
       case "keeps" -> node.applier().fencing().waive(node.store(), Long.MAX_VALUE);
       case "warns" -> assertThat(node.store().warnings()).anyMatch(it -> it.startsWith(words[2]));
-      case "stops" -> node.kill();
+      case "stops" -> {
+        node.kill();
+        if (losesMirror) {
+          FileTrees.delete(node.mirrorDirectory());
+        }
+      }
       case "starts" -> node.start();
       case "lags" -> lagging.add(node.id);
       case "upgrades" -> lagging.remove(node.id);

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.mirror.MirrorKeeper;
+import dev.marmot.node.mirror.MirrorUses;
 import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Epochs;
@@ -78,6 +81,7 @@ final class MigratingNode implements AutoCloseable {
   private boolean holds;
 
   private boolean failsCommit;
+  private long freeBytes = Long.MAX_VALUE;
 
   private boolean standsStill;
   private boolean powerLosses = true;
@@ -93,6 +97,7 @@ final class MigratingNode implements AutoCloseable {
       SqliteReplicaStore store,
       Interrupted interrupted,
       ChunkIndex chunks,
+      MirrorKeeper mirror,
       Applier applier,
       Origin origin) {}
 
@@ -271,10 +276,19 @@ final class MigratingNode implements AutoCloseable {
     SharedLogs.Copy copy = logs.new Copy();
     ChunkIndex chunks = new ChunkIndex(store::state, ProtocolRules.ALL);
     Applier applier = new Applier(id, copy, store, chunks, MAX_ROWS, rules, new Holding());
+    MirrorFiles files = MirrorFiles.of(mirrorDirectory(), "", file, real);
+    MirrorKeeper mirror =
+        new MirrorKeeper(
+            real,
+            copy,
+            chunks,
+            new MirrorFiles(files.directory(), files.prefix(), file, () -> freeBytes),
+            new MirrorUses() {});
+    applier.follow(mirror);
     DecidedAhead decided =
         new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
     Origin origin = new Origin(id, copy, store, decided, chunks, epochs, sending, rules, () -> {});
-    life = new Life(copy, real, interrupted, chunks, applier, origin);
+    life = new Life(copy, real, interrupted, chunks, mirror, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();
   }
@@ -282,9 +296,29 @@ final class MigratingNode implements AutoCloseable {
   /** The process is killed; the application and its connection stay. */
   void kill() {
     life().copy().die();
+    life().mirror().close();
     life().store().close();
     standsStill = false;
     life = null;
+  }
+
+  Path mirrorDirectory() {
+    return Path.of(file + ".mirror");
+  }
+
+  MigratingNode withHistoryBytes(long bytes) {
+    UnaryOperator<StoreOptions> before = configured;
+    configured = options -> before.apply(options).withHistoryBytes(bytes);
+    return this;
+  }
+
+  MirrorKeeper mirror() {
+    return life().mirror();
+  }
+
+  /** What the mirror finds on its disk. */
+  void freeBytes(long bytes) {
+    freeBytes = bytes;
   }
 
   void losePower() throws SQLException {

@@ -25,6 +25,9 @@ import java.util.stream.Collectors;
  * simulated elsewhere. Confined to the test's thread.
  */
 final class SharedLogs {
+  /** As while their copies are opened again. */
+  boolean shardsUnreadable;
+
   private static final long TERM = 1;
   private static final int SHARDS = 2;
 
@@ -134,6 +137,9 @@ final class SharedLogs {
 
     @Override
     public Read read(LogId log, long index) {
+      if (shardsUnreadable && !log.isOrderLog()) {
+        return new Unavailable("it is being opened");
+      }
       return index <= committed[log.number()]
           ? new Entry(TERM, logs.get(log.number()).get((int) index))
           : new Unavailable("not here yet");

@@ -1,4 +1,4 @@
-package dev.marmot.node.feed;
+package dev.marmot.node.mirror;
 
 import dev.marmot.sqlite.feed.SpoolSpan;
 import java.nio.file.Path;
@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What the threads that read the feed know of the mirror. Thread-safe. */
-final class MirrorView {
+public final class MirrorView {
   /** A mirror that can be read. Immutable. */
-  record Ready(Path file, SpoolSpan span) {}
+  public record Ready(Path file, SpoolSpan span) {}
 
   private @Nullable Ready ready;
   private String waiting = "its mirror is being built";
@@ -29,17 +29,17 @@ final class MirrorView {
     notifyAll();
   }
 
-  synchronized Optional<Ready> ready() {
+  public synchronized Optional<Ready> ready() {
     return Optional.ofNullable(ready);
   }
 
   /** Why there is none; empty when there is. */
-  synchronized String waiting() {
+  public synchronized String waiting() {
     return ready == null ? waiting : "";
   }
 
   /** Returns when the mirror stands behind a position, or is gone, or the time is over. */
-  synchronized void await(long position, Duration limit) throws InterruptedException {
+  public synchronized void await(long position, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     while (ready != null && ready.span().newest() <= position && deadline - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());

@@ -1,0 +1,133 @@
+package dev.marmot.node.mirror;
+
+import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+
+/**
+ * The directory of a node's mirror. A mirror appears there whole, and never under a name that
+ * another one had: readers of a former one may still have it open, and SQLite finds its other files
+ * by name. Immutable.
+ *
+ * @param prefix begins the names of what was made for this file, cluster and set of tables
+ * @param freeBytes of the directory's disk
+ */
+public record MirrorFiles(Path directory, String prefix, Path database, LongSupplier freeBytes) {
+  private static final String CURRENT = ".db";
+  private static final String NEXT = ".next";
+  private static final long MAX_RESERVE_BYTES = 1L << 30;
+
+  /** Below this, the application and the Raft logs need the disk more. */
+  static final long LOW_BYTES = 256 << 20;
+
+  /** For a store's file. The parent of the directory must exist. */
+  public static MirrorFiles of(
+      Path directory, String cluster, Path database, SqliteReplicaStore store) {
+    String owner = cluster + " " + store.state().file() + " " + store.options().excluded();
+    return new MirrorFiles(
+        directory,
+        "%016x-".formatted(NameIds.of(owner)),
+        database,
+        directory.toAbsolutePath().resolveSibling("").toFile()::getUsableSpace);
+  }
+
+  /** The free bytes that the mirror of a database needs: its size, and a reserve. */
+  public static long neededBytes(Path database) {
+    long bytes = bytes(database);
+    return bytes + Math.min(bytes, MAX_RESERVE_BYTES);
+  }
+
+  /** A write-ahead log can be far larger than its database, and then repeats its pages. */
+  private static long bytes(Path file) {
+    return Math.max(file.toFile().length(), Path.of(file + "-wal").toFile().length());
+  }
+
+  /** Why there is no room for a copy of a file; empty if there is. */
+  Optional<String> shortage(Path copied) {
+    long needed = neededBytes(copied);
+    return freeBytes.getAsLong() >= needed
+        ? Optional.empty()
+        : Optional.of(
+            "it needs %d MiB of free space in %s; free that space"
+                .formatted((needed >> 20) + 1, directory));
+  }
+
+  /** Whether the disk is nearly full, and deleting this mirror would help. */
+  boolean isCrowdedBy(Path mirror) {
+    return freeBytes.getAsLong() < Math.min(LOW_BYTES, bytes(mirror) / 2);
+  }
+
+  Path outbox() {
+    return directory.resolve(prefix + "outbox");
+  }
+
+  Optional<Path> current() throws IOException {
+    return find(CURRENT);
+  }
+
+  /**
+   * The copy of a snapshot that becomes the mirror once the application's file has installed it.
+   */
+  Optional<Path> next() throws IOException {
+    return find(NEXT);
+  }
+
+  private Optional<Path> find(String suffix) throws IOException {
+    return all().stream()
+        .filter(it -> name(it).startsWith(prefix) && name(it).endsWith(suffix))
+        .findAny();
+  }
+
+  void copyAsNext(Path snapshot) throws IOException {
+    Path partial = Files.copy(snapshot, newName(".partial"));
+    SqliteSnapshot.makeDurable(partial);
+    var unused = move(partial, NEXT);
+  }
+
+  /** Makes a durable file the mirror, in place of the present one, which must be closed. */
+  Path promote(Path file) throws IOException {
+    deleteAllBut(List.of(file, outbox()));
+    return move(file, CURRENT);
+  }
+
+  private Path move(Path file, String suffix) throws IOException {
+    Path target = Files.move(file, newName(suffix));
+    SqliteSnapshot.makeDurable(directory);
+    SqliteSnapshot.makeDurable(directory.toAbsolutePath().resolveSibling(""));
+    return target;
+  }
+
+  private Path newName(String suffix) throws IOException {
+    return Files.createDirectories(directory).resolve(prefix + UUID.randomUUID() + suffix);
+  }
+
+  /** A database goes before its write-ahead log, since it would seem whole without it. */
+  void deleteAllBut(List<Path> databases) throws IOException {
+    for (Path file : all()) {
+      if (databases.stream().noneMatch(kept -> name(file).startsWith(name(kept)))) {
+        Files.deleteIfExists(file);
+      }
+    }
+  }
+
+  private List<Path> all() throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.sorted().toList();
+    }
+  }
+
+  private static String name(Path file) {
+    return file.getFileName().toString();
+  }
+}

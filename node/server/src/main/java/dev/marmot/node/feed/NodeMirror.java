@@ -1,0 +1,191 @@
+package dev.marmot.node.feed;
+
+import dev.marmot.node.config.FeedConfig;
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.mirror.MirrorKeeper;
+import dev.marmot.node.mirror.MirrorUses;
+import dev.marmot.node.mirror.MirrorView;
+import dev.marmot.node.replication.Loop;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.Fence;
+import dev.marmot.raft.LogId;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.schema.VersionPolicy;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+
+/** A node's mirror, with the thread on which it follows the order log. Thread-safe. */
+public final class NodeMirror implements MirrorUses, AutoCloseable {
+  private static final long ROUND_MILLIS = 1_000;
+
+  /** What comes within this time shares a transaction. */
+  private static final long GATHER_MILLIS = 20;
+
+  private final NodeConfig config;
+  private final SqliteReplicaStore store;
+  private final Replicator replicator;
+  private final RaftNode raft;
+  private final MirrorKeeper keeper;
+  private final Loop loop;
+  private volatile BiConsumer<Fence, Path> onFence = (fence, mirror) -> {};
+  private long nextRoundNanos = System.nanoTime();
+
+  /** Call it before the Raft logs are started, and close it after the replicator. */
+  public NodeMirror(
+      NodeConfig config,
+      String cluster,
+      SqliteReplicaStore store,
+      Replicator replicator,
+      RaftNode raft)
+      throws IOException {
+    this.config = config;
+    this.store = store;
+    this.replicator = replicator;
+    this.raft = raft;
+    Path directory = config.raft().directory().resolve("mirror");
+    moveEarlier(config, directory);
+    this.loop = new Loop(config.self() + "-mirror", this::step);
+    this.keeper =
+        new MirrorKeeper(
+            store,
+            raft,
+            replicator.chunks(),
+            MirrorFiles.of(directory, cluster, config.database(), store),
+            this);
+    replicator.follow(keeper);
+    replicator.onEntry(
+        () -> {
+          if (keeper.position().isPresent()) {
+            loop.wake();
+          }
+        });
+  }
+
+  /** Up to format 4, the feed and rollbacks each had a mirror, and only the feed's had a spool. */
+  private static void moveEarlier(NodeConfig config, Path directory) throws IOException {
+    Path ofFeed = Feed.directory(config).resolve("mirror");
+    Path rollback = config.raft().directory().resolve("rollback");
+    Path used = config.feed().enabled() ? ofFeed : rollback.resolve("mirror");
+    if (Files.exists(used)) {
+      FileTrees.delete(directory);
+      Files.move(used, directory);
+    }
+    FileTrees.delete(ofFeed);
+    FileTrees.delete(rollback);
+  }
+
+  /** Call it once the node replicates. */
+  void start() {
+    loop.start();
+  }
+
+  private long step() throws InterruptedException {
+    if (System.nanoTime() - nextRoundNanos >= 0) {
+      nextRoundNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS);
+      keeper.maintain(store::sync);
+    }
+    long committed = raft.committed(LogId.ORDER);
+    boolean applied = keeper.step(replicator.state().position());
+    boolean current = keeper.position().orElse(committed) >= committed;
+    if (current || !applied) {
+      Thread.sleep(GATHER_MILLIS); // what comes meanwhile shares a transaction
+    }
+    return applied ? 0 : ROUND_MILLIS;
+  }
+
+  @Override
+  public void advanced() {
+    loop.wake();
+  }
+
+  MirrorView view() {
+    return keeper.view();
+  }
+
+  /** See {@link MirrorUses#passed}. */
+  public void onFence(BiConsumer<Fence, Path> watcher) {
+    onFence = watcher;
+  }
+
+  /** See {@link MirrorKeeper#distrust}. */
+  public void distrust(String why) {
+    keeper.distrust(why);
+  }
+
+  /** A snapshot of the mirror, if there is one at this position or later. */
+  public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
+    Optional<MirrorView.Ready> found =
+        view().ready().filter(ready -> hasReaders() && ready.span().newest() >= position);
+    return found.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Mirror.snapshot(found.get().file(), target));
+  }
+
+  /** What a ready node tells, too. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>(keeper.warning().stream().toList());
+    String waiting = view().waiting();
+    if (!waiting.isEmpty() && !config.feed().enabled() && rollsBackAlone()) {
+      warnings.add("after a failover, this node needs the other server to return: " + waiting);
+    }
+    return warnings;
+  }
+
+  /** Whether this server and the witnesses are a majority, while another may be the primary. */
+  private boolean rollsBackAlone() {
+    int witnesses = raft.witnesses().size();
+    return witnesses > 0
+        && replicator.state().writers().hasPrimary()
+        && config.replication().schema().replicates()
+        && raft.servers().size() > 1
+        && 2 * (witnesses + 1) > raft.status().get(0).voters().size();
+  }
+
+  @Override
+  public Optional<SpoolLimits> spool() {
+    return Optional.of(config.feed())
+        .filter(FeedConfig::enabled)
+        .map(feed -> new SpoolLimits(feed.mostBytes(), feed.mostAge()));
+  }
+
+  @Override
+  public boolean hasReaders() {
+    return config.feed().enabled() || rollsBackAlone();
+  }
+
+  @Override
+  public boolean awaitsSnapshot() {
+    return replicator.snapshotNeeded().isPresent();
+  }
+
+  @Override
+  public boolean accepts(Path mirror) {
+    return config
+        .replication()
+        .versionDependent()
+        .filter(replicate -> VersionPolicy.contradicts(mirror, replicate))
+        .isEmpty();
+  }
+
+  @Override
+  public void passed(Fence fence, Path mirror) {
+    onFence.accept(fence, mirror);
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+    keeper.close();
+  }
+}

@@ -1,0 +1,163 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.codec.CodecException;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store's access to its node's mirror and outbox, which come and go. Their failures never fail
+ * replication: the row then counts as not known, and the mirror's keeper finds the {@link #damage}.
+ * Thread-safe.
+ */
+public final class MirrorLink {
+  private final StoreOptions options;
+  private final LongPredicate awaited;
+  private final AtomicReference<@Nullable Exception> damage = new AtomicReference<>();
+
+  /** Guards the outbox, whose syncs must not delay readers of the mirror. */
+  private final Object outboxLock = new Object();
+
+  private @Nullable Outbox outbox;
+  private @Nullable Path file;
+  private @Nullable MirrorRows rows;
+  private volatile long durableSeq;
+
+  /**
+   * @param awaited whether a mirror is about to reach a position; must not block
+   */
+  public MirrorLink(StoreOptions options, LongPredicate awaited) {
+    this.options = options;
+    this.awaited = awaited;
+  }
+
+  /** The mirror is this file from now on. Call {@link #detach} before the next one. */
+  public void attach(Path mirror, Path sent) throws IOException {
+    damage.set(null);
+    try {
+      synchronized (outboxLock) {
+        outbox = Outbox.open(sent);
+      }
+      synchronized (this) {
+        rows = MirrorRows.open(mirror, options);
+        file = mirror;
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the mirror " + mirror, e);
+    }
+  }
+
+  /** Closes both files. */
+  public void detach() {
+    synchronized (outboxLock) {
+      synchronized (this) {
+        Outbox sent = outbox;
+        MirrorRows reader = rows;
+        try (sent;
+            reader) {
+          outbox = null;
+          rows = null;
+          file = null;
+        } catch (SQLException e) {
+          damaged(e);
+        }
+      }
+    }
+  }
+
+  /** The first failure since {@link #attach}. */
+  public Optional<Exception> damage() {
+    return Optional.ofNullable(damage.get());
+  }
+
+  /** The mirror is not read any more. */
+  public void damaged(Exception why) {
+    damage.compareAndSet(null, why);
+  }
+
+  /** The application's file keeps this state through a power loss. */
+  public void durable(ReplicaState state) {
+    durableSeq = state.newestOwnSeq();
+  }
+
+  boolean isAwaitedAt(long position) {
+    return awaited.test(position);
+  }
+
+  /** See {@link MirrorRows#find}. The read transaction lasts until {@link #release}. */
+  synchronized @Nullable RowImage find(long table, RowImage key, long position) {
+    return rows == null ? null : find(rows, table, key, position);
+  }
+
+  /** The same with a {@link #reader}. */
+  public @Nullable RowImage find(MirrorRows reader, long table, RowImage key, long position) {
+    try {
+      return damage.get() == null ? reader.find(table, key, position) : null;
+    } catch (SQLException | RuntimeException e) {
+      damaged(e);
+      return null;
+    }
+  }
+
+  synchronized void release() {
+    try {
+      if (rows != null) {
+        rows.release();
+      }
+    } catch (SQLException e) {
+      damaged(e);
+    }
+  }
+
+  /** A read transaction for long work, which the caller closes; null without that position. */
+  public synchronized @Nullable MirrorRows reader(long position) throws SQLException {
+    MirrorRows reader = null;
+    try {
+      reader = file == null || damage.get() != null ? null : MirrorRows.open(file, options);
+      if (reader != null && reader.covers(position)) {
+        return reader;
+      }
+    } catch (SQLException | RuntimeException e) {
+      damaged(e);
+    }
+    if (reader != null) {
+      reader.close();
+    }
+    return null;
+  }
+
+  /** Call before a change set is sent. */
+  public void sending(long afterSeq, CapturedChanges changes) {
+    synchronized (outboxLock) {
+      try {
+        if (outbox != null) {
+          outbox.add(afterSeq, changes, durableSeq);
+        }
+      } catch (SQLException e) {
+        damaged(e);
+      }
+    }
+  }
+
+  /** See {@link Outbox#forEach}. */
+  boolean forEachSent(long after, long upTo, ObjLongConsumer<RowImage> visitor) {
+    synchronized (outboxLock) {
+      try {
+        return outbox != null && outbox.forEach(after, upTo, visitor);
+      } catch (SQLException | CodecException e) {
+        damaged(e);
+        return false;
+      }
+    }
+  }
+}
