@@ -5,6 +5,7 @@ import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.replication.apply.PartUnavailableException;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Floors;
+import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ReplicaState;
@@ -50,6 +51,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private final ChunkIndex chunks;
   private final MirrorFiles files;
   private final MirrorUses uses;
+  private final ProtocolRules rules;
   private final MirrorLink link;
   private final MirrorView view = new MirrorView();
 
@@ -90,14 +92,14 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     Following(Path file, Mirror mirror) {
       this.file = file;
       this.mirror = mirror;
-      this.applier = new MirrorApplier(logs, chunks, mirror);
+      this.applier = new MirrorApplier(logs, chunks, mirror, rules);
     }
 
     /** Forgets what a transaction has left in memory that was rolled back. */
     void reload() {
       mirror.close();
       mirror = Mirror.open(file, store.options());
-      applier = new MirrorApplier(logs, chunks, mirror);
+      applier = new MirrorApplier(logs, chunks, mirror, rules);
       span = null;
     }
   }
@@ -111,7 +113,9 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       OrderedLogs logs,
       ChunkIndex chunks,
       MirrorFiles files,
-      MirrorUses uses) {
+      MirrorUses uses,
+      ProtocolRules rules) {
+    this.rules = rules;
     this.store = store;
     this.logs = logs;
     this.chunks = chunks;

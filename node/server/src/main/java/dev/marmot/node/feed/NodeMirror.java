@@ -8,6 +8,7 @@ import dev.marmot.node.mirror.MirrorUses;
 import dev.marmot.node.mirror.MirrorView;
 import dev.marmot.node.replication.Loop;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.RaftNode;
@@ -62,7 +63,8 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
             raft,
             replicator.chunks(),
             MirrorFiles.of(directory, cluster, config.database(), store),
-            this);
+            this,
+            ProtocolRules.ALL);
     replicator.follow(keeper);
     replicator.onEntry(
         () -> {

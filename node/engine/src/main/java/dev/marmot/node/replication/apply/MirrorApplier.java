@@ -29,18 +29,20 @@ public final class MirrorApplier {
 
   private final FeedStore mirror;
   private final ApplyTarget store;
+  private final ProtocolRules protocol;
   private final Planner planner;
   private final WriterWindow window;
   private final Migrations migrations;
 
-  public MirrorApplier(OrderedLogs logs, ChunkIndex chunks, FeedStore mirror) {
+  public MirrorApplier(
+      OrderedLogs logs, ChunkIndex chunks, FeedStore mirror, ProtocolRules protocol) {
+    this.protocol = protocol;
     this.mirror = mirror;
     this.store = mirror.replica();
     this.migrations = new Migrations(0, true, store.state().position());
-    this.planner = new Planner(logs, chunks, ProtocolRules.ALL);
+    this.planner = new Planner(logs, chunks, protocol);
     this.window =
-        new WriterWindow(
-            ProtocolRules.ALL.windowKeys(), store.writers(), store.state().windowStart());
+        new WriterWindow(protocol.windowKeys(), store.writers(), store.state().windowStart());
   }
 
   /** Applies what is next; false when there is nothing to do now. */
@@ -81,14 +83,13 @@ public final class MirrorApplier {
   }
 
   private void write(ApplyTransaction tx, List<Plan.Entry> entries, boolean migrated) {
-    RowRules rules = new RowRules(tx, window, NOBODY, store.state().file(), ProtocolRules.ALL);
+    RowRules rules = new RowRules(tx, window, NOBODY, store.state().file(), protocol);
     Batch batch =
         new Batch(
             tx,
             rules,
             window,
-            new LargeApply(
-                migrations, new Applier.Observer() {}, part -> false, ProtocolRules.ALL));
+            new LargeApply(migrations, new Applier.Observer() {}, part -> false, protocol));
     for (Plan.Entry entry : entries) {
       Optional<ChangeSet> changes = newest(entry);
       mirror.begin(

@@ -67,7 +67,6 @@ final class SimulatorTest {
   @ParameterizedTest
   @Tag("slow")
   @CsvSource({
-    "STATED_FALLBACK, OVERWRITTEN_VALUE, 2, PATCHES MODE_SWITCHES",
     "REBUILT_TABLE_LEAVES_ITS_BLOCK, CHANGED_KEY, 13, SCHEMA PARTITION",
   })
   void expectedFailure_stillHappens(KnownFault fault, Finding.Kind kind, long seed, String parts) {

@@ -85,7 +85,8 @@ final class SqliteProcess implements AutoCloseable {
             logs,
             chunks,
             MirrorFiles.of(Path.of(server.file + ".mirror"), "", server.file, store),
-            new MirrorUses() {});
+            new MirrorUses() {},
+            rules);
     EpochCounter epochs = server.raft.epochs();
     OrderedLogs checked =
         new WatchedLogs(

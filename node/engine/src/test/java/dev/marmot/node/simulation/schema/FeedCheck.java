@@ -115,7 +115,8 @@ final class FeedCheck {
       SharedLogs.Copy copy = logs.new Copy();
       ChunkIndex chunks = new ChunkIndex(mirror.replica()::state, ProtocolRules.ALL);
       copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));
-      MirrorApplier applier = new MirrorApplier(copy, chunks, new Mortal(mirror, dies));
+      MirrorApplier applier =
+          new MirrorApplier(copy, chunks, new Mortal(mirror, dies), ProtocolRules.ALL);
       boolean more = true;
       while (more) {
         more = applier.step();

@@ -283,7 +283,8 @@ final class MigratingNode implements AutoCloseable {
             copy,
             chunks,
             new MirrorFiles(files.directory(), files.prefix(), file, () -> freeBytes),
-            new MirrorUses() {});
+            new MirrorUses() {},
+            rules);
     applier.follow(mirror);
     DecidedAhead decided =
         new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
