@@ -145,6 +145,8 @@ static void synced(int fd) {
     if (f) dirty = f->dirty, f->dirty = NULL, partly = f->synced, f->synced = 1;
     pthread_mutex_unlock(&lock);
   }
+  /* A new file can have the inode of one that was synced, and content that the kernel has copied. */
+  if (access(path, F_OK) != 0) partly = 0;
   make_directories(path);
   int to = real_open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   /* A database must not be opened anew here: closing it would drop SQLite's locks. SQLite can read what it

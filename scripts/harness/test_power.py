@@ -25,6 +25,16 @@ os.fsync(os.open(sys.argv[1], os.O_WRONLY))
 print("written", flush=True)
 sys.stdin.read()
 """
+COPY = """
+import os, shutil, sys
+for _ in range(2):
+    if os.path.exists(sys.argv[1]):
+        os.unlink(sys.argv[1])
+    with open(shutil.copyfile(os.__file__, sys.argv[1]), "rb") as file:
+        os.fsync(file.fileno())
+print("written", flush=True)
+sys.stdin.read()
+"""
 COMMIT = """
 import sqlite3, sys
 db = sqlite3.connect(sys.argv[1], isolation_level=None)
@@ -85,6 +95,12 @@ class PowerTest(unittest.TestCase):
         self.killed(disk, SYNC, path)
         with open(os.path.join(disk.shadow, "raft/log"), "rb") as file:
             self.assertEqual(b"S" * 1000 + b"N" * 2000, file.read())
+
+    def test_a_sync_keeps_what_the_kernel_copied_into_a_reused_inode(self):
+        disk = power.Disk(self.root, self.library)
+        self.killed(disk, COPY, os.path.join(self.root, "raft/copy"))
+        with open(os.path.join(disk.shadow, "raft/copy"), "rb") as kept, open(os.__file__, "rb") as source:
+            self.assertEqual(source.read(), kept.read())
 
     def test_a_disk_that_lies_loses_what_was_synced(self):
         self.assertTrue(any(not data.startswith(b"S" * 1000) for data in self.left("raft/log", lies=True)))
