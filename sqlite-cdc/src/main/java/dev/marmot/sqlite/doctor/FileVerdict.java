@@ -21,6 +21,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
   static final int MOST_LINES = 10;
   static final String KEY_BLOCKS = "--key-blocks all";
   private static final int MOST_NAMES = 4;
+  private static final String SEVERAL = "Writers: several nodes";
 
   private static final Map<Topic, String> LOSSES =
       Map.of(
@@ -99,6 +100,20 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
     return new FileVerdict(!losses.isEmpty(), options, fit(lines));
   }
 
+  /** The same for an application that needs one writer, although no insert would be lost. */
+  public FileVerdict advisingPrimary(String reason) {
+    return new FileVerdict(
+        singleWriter,
+        options,
+        lines.stream()
+            .map(
+                line ->
+                    line.startsWith(SEVERAL)
+                        ? "Writers: set --writers primary; " + reason + "."
+                        : line)
+            .toList());
+  }
+
   private static String headline(String file, Report report) {
     int tables = report.replicated().size();
     return "%s: %s (%d %s)"
@@ -131,7 +146,8 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
       List<Finding> unique = about(report, Topic.UNIQUE);
       return List.of(
           essential(
-              "Writers: several nodes (--writers all), if they write different rows"
+              SEVERAL
+                  + " (--writers all), if they write different rows"
                   + (unique.isEmpty() ? "" : " and different UNIQUE values (" + names(unique) + ")")
                   + "; otherwise set --writers primary."));
     }

@@ -18,6 +18,7 @@ import dev.marmot.sqlite.doctor.FileVerdict;
 import dev.marmot.sqlite.doctor.FindingGroup;
 import dev.marmot.sqlite.doctor.Report;
 import dev.marmot.sqlite.doctor.Report.Finding;
+import dev.marmot.sqlite.schema.Frameworks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -114,7 +115,14 @@ final class DoctorCommand implements Callable<Integer> {
       return plan(path, script);
     }
     Report report = new Doctor(excluded(), !quick).examine(path);
-    FileVerdict verdict = FileVerdict.of(path.toString(), report, mode.equalsIgnoreCase("primary"));
+    boolean onePrimary = mode.equalsIgnoreCase("primary");
+    FileVerdict verdict = FileVerdict.of(path.toString(), report, onePrimary);
+    if (!onePrimary && !report.replicated().isEmpty()) {
+      verdict =
+          WritersChoice.contention(Frameworks.of(path, report.replicated()))
+              .map(verdict::advisingPrimary)
+              .orElse(verdict);
+    }
     environment
         .out()
         .println(

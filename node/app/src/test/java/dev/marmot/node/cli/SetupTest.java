@@ -180,6 +180,15 @@ class SetupTest {
         .isEqualTo(writers.equals("primary") || flag.equals("--writers=all"));
   }
 
+  @Test
+  void doctor_advisesAPrimaryForAQueue() throws Exception {
+    assertThat(init(database("CREATE TABLE delayed_jobs(a)"), "--force")).isZero();
+    assertThat(marmot("a", "doctor")).isZero();
+    assertThat(output.toString())
+        .contains("Writers: set --writers primary; two writing nodes could take the same job")
+        .doesNotContain("several nodes");
+  }
+
   private Map<String, String> initMissing(String server, String flags) {
     String line =
         "init --no-start --advertise=%s --db-path=%s %s"
