@@ -179,7 +179,7 @@ public final class BeforeImages implements AutoCloseable {
       LogView view, long afterSeq, CapturedChanges captured, RowEdits.Shadowed shadowed)
       throws SQLException {
     scan(view, captured.newest().seq());
-    versions.capturesAfter(afterSeq);
+    versions.capturesAfter(view, afterSeq);
     versions.capturedUpTo(captured.maxSeq(), captured.newest().seq());
     if (!active) {
       return captured;

@@ -260,6 +260,12 @@ final class KeyHistory {
             : Stream.concat(sent.stream(), Stream.of(version)).toList();
   }
 
+  /** The next version that an earlier process has sent; the caller supplies all of them. */
+  void inherited(long maxSeq, @Nullable RowImage image) {
+    sent = sent.stream().filter(it -> it.upTo() > 0).toList();
+    sent(maxSeq, maxSeq, image);
+  }
+
   /** What was captured after this change log row will never be ordered. */
   void dropAfter(long maxSeq) {
     sent = sent.stream().filter(it -> it.maxSeq() <= maxSeq || it.image() == null).toList();

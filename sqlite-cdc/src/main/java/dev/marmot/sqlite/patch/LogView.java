@@ -2,6 +2,7 @@ package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
@@ -91,6 +92,13 @@ public final class LogView {
       tracked.put(number, table);
     }
     return table;
+  }
+
+  /** Whether images that were captured at this position may have outdated keys. */
+  boolean hasRenumberedAfter(long position) throws SQLException {
+    return Statements.number(
+            connection, "SELECT 1 FROM main.__marmot_moved WHERE position>" + position)
+        != 0;
   }
 
   private FileSchema recorded() throws SQLException {

@@ -12,7 +12,6 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,7 +149,7 @@ public final class MirrorLink {
   }
 
   /** See {@link Outbox#forEach}. */
-  boolean forEachSent(long after, long upTo, ObjLongConsumer<RowImage> visitor) {
+  boolean forEachSent(long after, long upTo, Outbox.Visitor visitor) {
     synchronized (outboxLock) {
       try {
         return outbox != null && outbox.forEach(after, upTo, visitor);

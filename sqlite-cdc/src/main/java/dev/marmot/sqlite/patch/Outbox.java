@@ -15,7 +15,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.ObjLongConsumer;
 
 /**
  * This node's change sets in flight, on disk. A snapshot can contain some that this node never
@@ -76,11 +75,20 @@ final class Outbox implements AutoCloseable {
             });
   }
 
+  /** Looks at a row that was sent. */
+  interface Visitor {
+    /**
+     * @param base position at which it was captured
+     * @param maxSeq of its change set
+     */
+    void visit(RowImage row, long base, long maxSeq) throws SQLException;
+  }
+
   /**
-   * Visits the rows of the change sets in a range of the change log, in order, each with the
-   * position at which it was captured. False if any is missing.
+   * Visits the rows of the change sets in a range of the change log, in order. False if any is
+   * missing.
    */
-  boolean forEach(long after, long upTo, ObjLongConsumer<RowImage> visitor) throws SQLException {
+  boolean forEach(long after, long upTo, Visitor visitor) throws SQLException {
     long[] reached = {after};
     try (Query sets =
         new Query(
@@ -95,7 +103,7 @@ final class Outbox implements AutoCloseable {
                 }
                 reached[0] = row.number(0);
                 for (RowImage image : ChangeSetCodec.decode(row.bytes(3))) {
-                  visitor.accept(image, row.number(2));
+                  visitor.visit(image, row.number(2), reached[0]);
                 }
                 return true;
               });

@@ -249,12 +249,41 @@ final class PendingVersions {
   }
 
   /** A capture begins after this change log row. */
-  void capturesAfter(long maxSeq) {
+  void capturesAfter(LogView view, long maxSeq) throws SQLException {
     if (maxSeq < captured) {
       keys.dropAfter(maxSeq);
     }
+    if (!hasCaptured && maxSeq > applied) {
+      inherit(view, maxSeq);
+    }
     hasCaptured = true;
     captured = maxSeq;
+  }
+
+  /** An earlier process has sent these change sets, and the file waits to apply them. */
+  private void inherit(LogView view, long upTo) throws SQLException {
+    long[] oldest = {Long.MAX_VALUE};
+    boolean complete =
+        mirror
+            .get()
+            .forEachSent(
+                applied, upTo, (row, base, maxSeq) -> oldest[0] = Math.min(oldest[0], base));
+    if (complete && !view.hasRenumberedAfter(oldest[0])) {
+      var unused =
+          mirror
+              .get()
+              .forEachSent(
+                  applied,
+                  upTo,
+                  (row, base, maxSeq) -> {
+                    KeyHistory history = keys.get(row.keyHash());
+                    if (history != null && !history.isDetachedAfter(applied)) {
+                      history.inherited(maxSeq, history.table().fitted(row));
+                      keys.changed(history);
+                      keys.trim();
+                    }
+                  });
+    }
   }
 
   /** It has ended with one change log row, and has seen another. */

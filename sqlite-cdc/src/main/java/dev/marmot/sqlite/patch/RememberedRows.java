@@ -65,7 +65,7 @@ public final class RememberedRows {
             .forEachSent(
                 base.ownSeq(),
                 maxSeq,
-                (captured, position) ->
+                (captured, position, seq) ->
                     placed
                         .apply(captured, position)
                         .ifPresent(

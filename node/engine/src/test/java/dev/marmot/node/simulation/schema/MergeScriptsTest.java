@@ -184,6 +184,8 @@ final class MergeScriptsTest {
         }
       }
       case "starts" -> node.start();
+      case "holds" -> node.hold(true);
+      case "follows" -> node.hold(false);
       case "lags" -> lagging.add(node.id);
       case "upgrades" -> lagging.remove(node.id);
       case "declares" -> node.changePolicy(words[2]);
