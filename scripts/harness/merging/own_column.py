@@ -3,15 +3,14 @@
 Update N stores N in the application's column of row N % ROWS, so every former value is known.
 """
 import contextlib
+import os
 import signal
 import sqlite3
 import sys
 import threading
-import time
 from pathlib import Path
 
 ROWS = 40
-INTERVAL = 0.022  # seconds between two updates; leaves CPU time to three nodes on two cores
 
 
 def committed(journal: Path) -> int:
@@ -21,6 +20,7 @@ def committed(journal: Path) -> int:
 
 def update(database: str, column: str, journal: Path) -> None:
     """Runs until SIGTERM, and prints a line for each former value that is wrong."""
+    os.nice(5)  # it never rests, and shares the processors with three nodes that have to start
     stop = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stop.set())
     with (contextlib.closing(sqlite3.connect(database, timeout=60, isolation_level=None)) as db,
@@ -28,7 +28,6 @@ def update(database: str, column: str, journal: Path) -> None:
         db.execute("PRAGMA synchronous=FULL")
         number = in_doubt = committed(journal) + 1  # a power cut may have come just after its commit
         while not stop.is_set():
-            time.sleep(INTERVAL)
             row, expected = number % ROWS, max(0, number - ROWS)
             db.execute("BEGIN IMMEDIATE")
             [(found,)] = db.execute(f"SELECT {column} FROM shared WHERE id=?", (row,)).fetchall()
