@@ -47,6 +47,7 @@ final class NeighbourRows {
         }
         run.add(row);
         if (run.size() == row.table().together()) {
+          row.keepFormerOf(run);
           if (row.table().writeAll(run.stream().map(TableRow::image).toList())) {
             run.forEach(TableRow::wasWritten);
             written += run.size();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PendingKeys implements AutoCloseable {
   /** Fewer rows of the log are not worth a read transaction before the write lock is taken. */
-  private static final long FEW_ROWS = 50;
+  static final long FEW_ROWS = 50;
 
   private final Connection connection;
   private final Query insert;
@@ -303,7 +303,7 @@ public final class PendingKeys implements AutoCloseable {
   }
 
   /** The newest log rows of the pending keys of one table. */
-  void forEach(long table, SeqVisitor visitor) throws SQLException {
+  public void forEach(long table, SeqVisitor visitor) throws SQLException {
     readNow();
     spill();
     if (!empty) {
@@ -358,7 +358,7 @@ public final class PendingKeys implements AutoCloseable {
   }
 
   /** Looks at the newest log row of a pending key. */
-  interface SeqVisitor {
+  public interface SeqVisitor {
     void visit(long seq) throws SQLException;
   }
 

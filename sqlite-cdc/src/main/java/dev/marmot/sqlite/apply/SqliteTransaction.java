@@ -129,11 +129,7 @@ public final class SqliteTransaction implements ApplyTransaction {
   @Override
   public void writeAhead(List<ReplicaRow> plain) {
     if (side.watcher() == null) { // else each row is read before it is written
-      for (ReplicaRow row : plain) {
-        if (row instanceof TableRow stored) {
-          stored.keepFormer();
-        }
-      }
+
       int written = open.get("write rows", () -> NeighbourRows.write(plain));
       neighbours += written;
       others += plain.size() - written;

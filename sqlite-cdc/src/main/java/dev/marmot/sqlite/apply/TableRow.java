@@ -16,6 +16,7 @@ import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -408,8 +409,23 @@ final class TableRow extends SqliteRow {
     super.unhold();
   }
 
+  /** Keeps the former rows of neighbours, which one statement reads if no others lie between. */
+  void keepFormerOf(List<TableRow> neighbours) throws SQLException {
+    if (in.side().formerRows() == null) {
+      return;
+    }
+    LongSummaryStatistics keys =
+        neighbours.stream().mapToLong(it -> it.image().rowid().orElseThrow()).summaryStatistics();
+    if (keys.getMax() - keys.getMin() == neighbours.size() - 1 && image().key().equals(values)) {
+      neighbours.forEach(it -> in.read().put(it.key(), null));
+      table.findRange(
+          keys.getMin(), keys.getMax(), row -> in.read().put(table.rowKey(row.key()), row));
+    }
+    neighbours.forEach(TableRow::keepFormer);
+  }
+
   /** Call before the ordered row changes, so that a mirror can keep it. */
-  void keepFormer() {
+  private void keepFormer() {
     FormerRowWatcher watcher = in.side().formerRows();
     if (watcher != null
         && values != null
@@ -419,7 +435,9 @@ final class TableRow extends SqliteRow {
       RowImage ordered =
           rejected.isPresent()
               ? rejected.get().image()
-              : row == null ? image().keyOnly() : table.image(row, image());
+              : row == null
+                  ? table.tombstone(values, image().keyHash())
+                  : table.image(row, image().keyHash());
       try {
         watcher.replacing(ordered, row == null || row.whole());
       } catch (SQLException e) {

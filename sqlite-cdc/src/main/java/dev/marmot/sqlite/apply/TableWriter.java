@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -173,6 +174,17 @@ public final class TableWriter implements AutoCloseable {
     return reader.find(key);
   }
 
+  /** Only where the rowid is the key. */
+  void findRange(long first, long last, Consumer<StoredRow> visitor) throws SQLException {
+    reader.findRange(
+        first,
+        last,
+        (rowid, row, bytes) -> {
+          visitor.accept(row);
+          return true;
+        });
+  }
+
   /** The stored row as an image of this table. */
   public RowImage image(StoredRow row, long keyHash) {
     return row.image(shape, keyHash);
@@ -182,6 +194,10 @@ public final class TableWriter implements AutoCloseable {
   RowImage image(StoredRow row, RowImage beside) {
     boolean same = mappings.of(beside.shape()).identical();
     return row.image(same ? beside.shape() : shape, beside.keyHash());
+  }
+
+  RowImage tombstone(List<SqliteValue> key, long keyHash) {
+    return new RowImage(shape, key, List.of(), true, false, keyHash);
   }
 
   public void delete(List<SqliteValue> key) throws SQLException {

@@ -36,9 +36,6 @@ public final class WriteSide implements AutoCloseable {
   /** An application that writes faster than its log can be read must not stop applying. */
   private static final int MOST_LOCKS = 10;
 
-  /** Fewer rows of the change log are not worth a read transaction before the write lock. */
-  private static final long FEW_ROWS = 50;
-
   private final Connection connection;
   private final Query beginImmediate;
   private final TriggerGuard guard;
@@ -302,7 +299,7 @@ public final class WriteSide implements AutoCloseable {
         seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, newestSeq.number(0)));
       }
       long logged = newestSeq.number(0);
-      merging.scanAhead(logged, FEW_ROWS);
+      merging.scanAhead(logged, PendingKeys.FEW_ROWS);
       settled.catchUp(logged);
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();

@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.codec;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import com.google.protobuf.CodedOutputStream;
 import dev.marmot.proto.v1.ChangeSetRows;
@@ -30,6 +32,12 @@ public final class ChangeSetCodec {
   // Level 1: rows are small and repetitive, higher levels cost more time than they save bytes.
   private static final int LEVEL = 1;
 
+  /** Up to this size, making a context costs more than using it, so all threads share one. */
+  private static final int SMALL_BYTES = 2 << 10;
+
+  private static final ZstdCompressCtx COMPRESSOR = new ZstdCompressCtx().setLevel(LEVEL);
+  private static final ZstdDecompressCtx DECOMPRESSOR = new ZstdDecompressCtx();
+
   private ChangeSetCodec() {}
 
   /**
@@ -54,7 +62,21 @@ public final class ChangeSetCodec {
     CodedOutputStream out = CodedOutputStream.newInstance(raw);
     groups.forEach(group -> group.writeTo(out));
     out.checkNoSpaceLeft();
-    return Zstd.compress(raw, LEVEL);
+    if (size > SMALL_BYTES) {
+      return Zstd.compress(raw, LEVEL);
+    }
+    synchronized (COMPRESSOR) {
+      return COMPRESSOR.compress(raw);
+    }
+  }
+
+  private static byte[] decompress(byte[] frame, int size) {
+    if (size > SMALL_BYTES) {
+      return Zstd.decompress(frame, size);
+    }
+    synchronized (DECOMPRESSOR) {
+      return DECOMPRESSOR.decompress(frame, size);
+    }
   }
 
   /**
@@ -96,7 +118,7 @@ public final class ChangeSetCodec {
       if (claimed > 2 * Slicer.PIECE_BYTES) {
         FrameSize.checkRoom(FrameSize.of(frame, (int) claimed));
       }
-      return new RowDecoder(Zstd.decompress(frame, (int) claimed)).read();
+      return new RowDecoder(decompress(frame, (int) claimed)).read();
     } catch (ZstdException | IOException e) {
       throw new CodecException(
           "cannot decode rows: the frame of "

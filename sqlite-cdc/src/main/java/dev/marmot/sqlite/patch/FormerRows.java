@@ -9,6 +9,7 @@ import dev.marmot.sqlite.schema.NameIds;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,8 +35,11 @@ public final class FormerRows {
   private final Query first;
   private final Query floor;
   private final Query raiseFloor;
-  private final Map<TableShape, Long> shapeIds = new HashMap<>();
+
   private final Map<Long, TableShape> shapes = new HashMap<>();
+
+  /** By identity, since comparing shapes costs as much as storing a row. */
+  private final IdentityHashMap<TableShape, Long> shapeIds = new IdentityHashMap<>();
 
   /** Of no use after a transaction in which it has written is rolled back. */
   public FormerRows(Connection connection) throws SQLException {
@@ -113,6 +117,7 @@ public final class FormerRows {
 
   /** The same, and frees their space. */
   public void trim(long position) throws SQLException {
+    shapeIds.clear();
     raiseFloor(position);
     Statements.execute(connection, "DELETE FROM __marmot__former WHERE position<=" + position);
   }

@@ -1,8 +1,6 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -131,9 +129,9 @@ final class KeyHistories implements AutoCloseable {
     closeOverflow();
   }
 
-  /** SQLite deletes a database without a name when it is closed. */
   private static final class Overflow {
-    private final Connection connection = Extensions.connect("file:");
+    private final Connection connection =
+        ScratchDatabase.open("history(k INTEGER PRIMARY KEY, tbl, drops, content)");
     private final Query insert;
     private final Query select;
     private final Query delete;
@@ -145,9 +143,7 @@ final class KeyHistories implements AutoCloseable {
     private long newest;
 
     Overflow() throws SQLException {
-      Statements.execute(connection, "PRAGMA cache_size=-16384");
-      Statements.execute(
-          connection, "CREATE TABLE history(k INTEGER PRIMARY KEY, tbl, drops, content)");
+
       insert = new Query(connection, "REPLACE INTO history VALUES(?1,?2,?3,?4)");
       select = new Query(connection, "SELECT tbl,drops,content FROM history WHERE k=?1");
       delete = new Query(connection, "DELETE FROM history WHERE k=?1");

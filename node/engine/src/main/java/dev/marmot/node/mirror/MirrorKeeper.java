@@ -6,7 +6,6 @@ import dev.marmot.node.replication.apply.PartUnavailableException;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
@@ -278,10 +277,13 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     if (merges() && isAwaitedAt(position)) {
       attempt(() -> advanceTo(position));
     }
-    if (following != null && position < logs.committed(LogId.ORDER)) {
-      uses.advanced();
-    }
+
     return !merges() || !isAwaitedAt(position);
+  }
+
+  @Override
+  public void runAhead() {
+    uses.advanced();
   }
 
   private void advanceTo(long position) throws IOException {

@@ -45,7 +45,7 @@ public final class Loop implements AutoCloseable {
   }
 
   /** The same, unless it has begun a step within this time. */
-  void wakeUnlessWithin(Duration time) {
+  public void wakeUnlessWithin(Duration time) {
     if (System.nanoTime() - steppedNanos > time.toNanos()) {
       wake();
     }

@@ -20,6 +20,7 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +34,9 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   /** What comes within this time shares a transaction. */
   private static final long GATHER_MILLIS = 20;
 
+  /** Without readers, only own change sets are left to this thread, and nothing waits for them. */
+  private static final Duration UNREAD_GATHER = Duration.ofMillis(200);
+
   private final NodeConfig config;
   private final SqliteReplicaStore store;
   private final Replicator replicator;
@@ -40,6 +44,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   private final MirrorKeeper keeper;
   private final Loop loop;
   private volatile BiConsumer<Fence, Path> onFence = (fence, mirror) -> {};
+  private volatile Duration gather = Duration.ZERO;
   private long nextRoundNanos = System.nanoTime();
 
   /** Call it before the Raft logs are started, and close it after the replicator. */
@@ -69,7 +74,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     replicator.onEntry(
         () -> {
           if (keeper.position().isPresent()) {
-            loop.wake();
+            loop.wakeUnlessWithin(gather);
           }
         });
   }
@@ -96,6 +101,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     if (System.nanoTime() - nextRoundNanos >= 0) {
       nextRoundNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS);
       keeper.maintain(store::sync);
+      gather = hasReaders() ? Duration.ZERO : UNREAD_GATHER;
     }
     long committed = raft.committed(LogId.ORDER);
     boolean applied = keeper.step(replicator.state().position());
@@ -103,7 +109,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     if (current || !applied) {
       Thread.sleep(GATHER_MILLIS); // what comes meanwhile shares a transaction
     }
-    return applied ? 0 : ROUND_MILLIS;
+    return applied && !current ? 0 : ROUND_MILLIS;
   }
 
   @Override

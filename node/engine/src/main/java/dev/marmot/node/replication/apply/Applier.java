@@ -138,6 +138,9 @@ public final class Applier {
         || !mirror.reaches(plan.last().index())) {
       return retried;
     }
+    if (plan.rows() >= FEW_ROWS) {
+      mirror.runAhead();
+    }
     observer.writing();
     if (changes.isEmpty()) {
       writeRows(plan.entries());

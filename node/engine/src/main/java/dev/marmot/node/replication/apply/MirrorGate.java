@@ -18,6 +18,9 @@ public interface MirrorGate {
     return true;
   }
 
+  /** The file begins a long transaction, during which the mirror can apply the next entries. */
+  default void runAhead() {}
+
   /**
    * Runs the installation of a snapshot into the file.
    *
