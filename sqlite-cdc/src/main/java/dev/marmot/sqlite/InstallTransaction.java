@@ -3,6 +3,7 @@ package dev.marmot.sqlite;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /**
@@ -31,8 +32,13 @@ public interface InstallTransaction extends AutoCloseable {
    */
   default void keepUnseenWrites(long position, LongFunction<Since> byKeyHash) {}
 
-  /** The keys of the change log that are still pending. */
-  List<PendingKey> pending();
+  /** Visits the keys of the change log that are still pending. The visitor may settle its key. */
+  void forEachPending(Consumer<PendingKey> visitor);
+
+  /** An empty list that lasts as long as this installation. Only where {@link #rows} is present. */
+  default RowList newList() {
+    throw new UnsupportedOperationException("this store does not merge");
+  }
 
   /** The rows of a node's file that moved in the snapshot behind a position. */
   List<RowMove> movesSince(int origin, long file, long position);

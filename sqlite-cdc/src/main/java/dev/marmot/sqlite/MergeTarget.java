@@ -140,7 +140,10 @@ public interface MergeTarget {
 
   boolean hasPendingKeys();
 
-  /** Tombstones of the pending keys under which the order log is known to have no row. */
+  /**
+   * Tombstones of the pending keys under which the order log is known to have no row, in referenced
+   * tables.
+   */
   List<RowImage> shadowedTombstones();
 
   /**

@@ -509,9 +509,20 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public List<RowImage> shadowedTombstones() {
-    return in.open().get(READ, in.kept().hidden()::all).stream()
-        .filter(RowImage::tombstone)
-        .toList();
+    List<RowImage> found = new ArrayList<>();
+    in.open()
+        .run(
+            READ,
+            () ->
+                in.kept()
+                    .hidden()
+                    .forEach(
+                        row -> {
+                          if (row.tombstone() && foreignKeys.isReferenced(row)) {
+                            found.add(row);
+                          }
+                        }));
+    return found;
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SqlConsumer;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
@@ -23,14 +24,18 @@ import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of this node that are pending: they stay what they are, and what the snapshot has in
@@ -44,6 +49,12 @@ final class PendingRows {
   /** Keys that pending rows have left, with their references. */
   private final List<RowImage> vacated = new ArrayList<>();
 
+  private final Map<String, Boolean> fitting = new HashMap<>();
+
+  // They are closed with the connection to the snapshot.
+  private final Map<String, RowReader> readers = new HashMap<>();
+  private @Nullable HeldRows rejected;
+
   PendingRows(WriteSide side, SqliteTransaction transaction, Differences differences) {
     this.side = side;
     this.transaction = transaction;
@@ -56,8 +67,7 @@ final class PendingRows {
         && side.pending().newestSeq(table.schema().id(), key.canonical()).isPresent();
   }
 
-  List<PendingKey> keys() throws SQLException {
-    List<PendingKey> keys = new ArrayList<>();
+  void forEach(Consumer<PendingKey> visitor) throws SQLException {
     side.pending()
         .forEach(
             (id, canonical, seq) -> {
@@ -67,10 +77,9 @@ final class PendingRows {
                 boolean parked = side.kept().parked().get(key).isPresent();
                 boolean hidden = side.kept().hidden().get(key).isPresent();
                 long hash = table.keys().keyHash(canonical);
-                keys.add(new PendingKey(key, hash, parked, hidden));
+                visitor.accept(new PendingKey(key, hash, parked, hidden));
               }
             });
-    return keys;
   }
 
   /**
@@ -177,11 +186,9 @@ final class PendingRows {
     List<SqliteValue> values =
         side.changeLog()
             .keyAt(side.pending().newestSeq(table.schema().id(), key.canonical()).orElseThrow(), 1);
-    try (RowReader reader = new RowReader(differences.reading(), theirs, side.maxRowBytes())) {
-      return values.get(0) instanceof SqliteValue.Int rowid
-          && side.contested().isChosen(key.table(), rowid.value())
-          && reader.find(values) == null;
-    }
+    return values.get(0) instanceof SqliteValue.Int rowid
+        && side.contested().isChosen(key.table(), rowid.value())
+        && reader(theirs).find(values) == null;
   }
 
   private void follow(RowMove move, long covered) throws SQLException {
@@ -218,28 +225,35 @@ final class PendingRows {
   /** Remembers what the snapshot has under the key. */
   void hide(PendingKey pending) throws SQLException {
     RowKey key = pending.key();
-    try (HeldRows theirs = differences.heldInSnapshot()) {
-      Optional<Held> held = theirs.get(key.table(), pending.keyHash());
-      if (held.isPresent()) {
-        side.kept().hidden().add(key, held.get().image());
-        return;
-      }
+    if (rejected == null) {
+      rejected = differences.heldInSnapshot();
+    }
+    Optional<Held> held = rejected.get(key.table(), pending.keyHash());
+    if (held.isPresent()) {
+      side.kept().hidden().add(key, held.get().image());
+      return;
     }
     TableWriter table = side.tables().named(key.table());
     TableSchema schema = differences.snapshotTable(key.table());
-    if (table == null || schema == null || !DifferenceSql.fits(table.schema(), schema)) {
+    if (table == null
+        || schema == null
+        || !fitting.computeIfAbsent(
+            key.table(), name -> DifferenceSql.fits(table.schema(), schema))) {
       side.kept().hidden().remove(key);
       return;
     }
     long seq = side.pending().newestSeq(table.schema().id(), key.canonical()).orElseThrow();
     List<SqliteValue> values = side.changeLog().keyAt(seq, RowReader.keyArity(table.schema()));
-    try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes())) {
-      StoredRow row = reader.find(values);
-      RowImage none =
-          new RowImage(schema.shape(), values, List.of(), true, false, pending.keyHash());
-      RowImage there = row == null ? none : row.image(schema.shape(), pending.keyHash());
-      side.kept().hidden().add(key, there);
-    }
+    StoredRow row = reader(schema).find(values);
+    RowImage none = new RowImage(schema.shape(), values, List.of(), true, false, pending.keyHash());
+    RowImage there = row == null ? none : row.image(schema.shape(), pending.keyHash());
+    side.kept().hidden().add(key, there);
+  }
+
+  private RowReader reader(TableSchema inSnapshot) {
+    return readers.computeIfAbsent(
+        inSnapshot.name(),
+        name -> new RowReader(differences.reading(), inSnapshot, side.maxRowBytes()));
   }
 
   /** Nothing is parked any more, and what is not pending is not skipped and hides nothing. */
@@ -247,17 +261,23 @@ final class PendingRows {
     for (RowKey key : side.kept().parked().keys()) {
       side.kept().parked().remove(key);
     }
-    for (RowImage hidden : side.kept().hidden().all()) {
-      RowKey key = transaction.key(hidden);
-      if (!contain(key)) {
-        side.kept().hidden().remove(key);
-      }
-    }
-    for (RowKey key : side.kept().skipped().all()) {
-      if (!contain(key)) {
-        side.kept().skipped().remove(key);
-      }
-    }
+    side.kept()
+        .hidden()
+        .forEach(
+            hidden -> {
+              RowKey key = transaction.key(hidden);
+              if (!contain(key)) {
+                side.kept().hidden().remove(key);
+              }
+            });
+    side.kept()
+        .skipped()
+        .forEach(
+            key -> {
+              if (!contain(key)) {
+                side.kept().skipped().remove(key);
+              }
+            });
   }
 
   /**
@@ -267,11 +287,8 @@ final class PendingRows {
    * @param park whether the latter are parked
    */
   void keepOut(TableDifference difference, TableWriter table, boolean park) throws SQLException {
-    List<List<SqliteValue>> pending = keysOf(table);
-    for (List<SqliteValue> key : pending) {
-      difference.forget(key);
-    }
-    if (pending.isEmpty() || table.schema().uniqueIndexes().isEmpty()) {
+    forEachKey(table, difference::forget);
+    if (table.schema().uniqueIndexes().isEmpty()) {
       return;
     }
     try (RowReader mine = new RowReader(side.connection(), table.schema(), side.maxRowBytes());
@@ -282,28 +299,24 @@ final class PendingRows {
                 differences.encoding(),
                 side.maxRowBytes(),
                 side.triggers())) {
-      for (List<SqliteValue> key : pending) {
-        StoredRow row = mine.find(key);
-        if (row != null) {
-          for (StoredRow collider : SnapshotRows.colliders(theirs, table.image(row, 0))) {
-            keepOut(collider, difference, table, park);
-          }
-        }
-      }
+      forEachKey(
+          table,
+          key -> {
+            StoredRow row = mine.find(key);
+            if (row != null) {
+              for (StoredRow collider : SnapshotRows.colliders(theirs, table.image(row, 0))) {
+                keepOut(collider, difference, table, park);
+              }
+            }
+          });
     }
   }
 
-  private List<List<SqliteValue>> keysOf(TableWriter table) throws SQLException {
-    List<List<SqliteValue>> keys = new ArrayList<>();
+  private void forEachKey(TableWriter table, SqlConsumer<List<SqliteValue>> visitor)
+      throws SQLException {
     int arity = RowReader.keyArity(table.schema());
     side.pending()
-        .forEach(
-            (id, canonical, seq) -> {
-              if (id == table.schema().id()) {
-                keys.add(side.changeLog().keyAt(seq, arity));
-              }
-            });
-    return keys;
+        .forEach(table.schema().id(), seq -> visitor.accept(side.changeLog().keyAt(seq, arity)));
   }
 
   private void keepOut(

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowList;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.apply.SqliteTransaction;
@@ -20,6 +21,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.kept.MovedRows;
 import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.ScratchRows;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -46,6 +48,7 @@ public final class SqliteInstall implements InstallTransaction {
   private final FittingSnapshot snapshot;
   private final WriterHistory history;
   private final InstalledDocuments documents;
+  private final List<ScratchRows> lists = new ArrayList<>();
   private List<IndexState> indexes = List.of();
   private boolean attached = true;
   private long covered;
@@ -132,10 +135,14 @@ public final class SqliteInstall implements InstallTransaction {
   }
 
   @Override
-  public List<PendingKey> pending() {
-    List<PendingKey> keys = new ArrayList<>();
-    transaction.run("read the pending keys", () -> keys.addAll(pending.keys()));
-    return keys;
+  public void forEachPending(Consumer<PendingKey> visitor) {
+    transaction.run("read the pending keys", () -> pending.forEach(visitor));
+  }
+
+  @Override
+  public RowList newList() {
+    transaction.run("create a temporary file", () -> lists.add(new ScratchRows()));
+    return lists.get(lists.size() - 1);
   }
 
   @Override
@@ -341,8 +348,11 @@ public final class SqliteInstall implements InstallTransaction {
     transaction.close();
     if (attached) {
       attached = false;
-      try (snapshot) {
-        differences.close();
+      try (snapshot;
+          differences) {
+        for (ScratchRows list : lists) {
+          list.close();
+        }
       } catch (SQLException e) {
         throw SqliteReplicationException.cannot("release the snapshot", e);
       }

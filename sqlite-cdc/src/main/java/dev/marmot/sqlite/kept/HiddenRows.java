@@ -4,6 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SqlConsumer;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -73,6 +74,13 @@ public final class HiddenRows implements AutoCloseable {
 
   public List<RowImage> all() throws SQLException {
     return any ? images(all) : List.of();
+  }
+
+  /** The same for any number. The visitor may remove its row. */
+  public void forEach(SqlConsumer<RowImage> visitor) throws SQLException {
+    if (any) {
+      all.forEach(row -> visitor.accept(Images.of(row.bytes(0))));
+    }
   }
 
   /** Those of one table, up to a limit; read once in a transaction. */

@@ -2,9 +2,9 @@ package dev.marmot.sqlite.kept;
 
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.SqlConsumer;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -33,12 +33,11 @@ public final class SkippedKeys implements AutoCloseable {
     return any;
   }
 
-  public List<RowKey> all() throws SQLException {
-    List<RowKey> keys = new ArrayList<>();
+  /** The visitor may remove its key. */
+  public void forEach(SqlConsumer<RowKey> visitor) throws SQLException {
     if (any) {
-      all.forEach(row -> keys.add(new RowKey(row.text(0), row.bytes(1))));
+      all.forEach(row -> visitor.accept(new RowKey(row.text(0), row.bytes(1))));
     }
-    return keys;
   }
 
   public boolean contains(RowKey key) throws SQLException {

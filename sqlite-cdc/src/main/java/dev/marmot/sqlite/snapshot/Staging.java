@@ -364,11 +364,14 @@ public final class Staging {
 
   /** Under the pending rows that were removed is what the order log put there. */
   private static void storeHidden(WriteSide side) throws SQLException {
-    for (RowImage hidden : side.kept().hidden().all()) {
-      if (!hidden.tombstone()) {
-        store(side, hidden, 0);
-      }
-    }
+    side.kept()
+        .hidden()
+        .forEach(
+            hidden -> {
+              if (!hidden.tombstone()) {
+                store(side, hidden, 0);
+              }
+            });
   }
 
   private static void store(WriteSide side, RowImage image, int origin) throws SQLException {

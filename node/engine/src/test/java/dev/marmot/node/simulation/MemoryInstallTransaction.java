@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** An install into a file in memory. Confined to the simulation's thread. */
 final class MemoryInstallTransaction implements InstallTransaction {
@@ -69,7 +70,11 @@ final class MemoryInstallTransaction implements InstallTransaction {
   }
 
   @Override
-  public List<PendingKey> pending() {
+  public void forEachPending(Consumer<PendingKey> visitor) {
+    pending().forEach(visitor);
+  }
+
+  private List<PendingKey> pending() {
     return next.pending().keySet().stream()
         .map(
             key ->

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,12 @@ import java.util.stream.Collectors;
  * (docs/internals/merging.md#snapshots). Confined to one installation.
  */
 final class InstallMerging {
+  // What is known of a kept row.
+  private static final int HAS_BASE = 1;
+  private static final int INSERTS = 2;
+
+  private static final int PAGE_ROWS = 1_000;
+
   private final InstallTransaction install;
   private final ApplyTransaction tx;
   private final MergeTarget target;
@@ -36,16 +43,17 @@ final class InstallMerging {
   private final LastApplied own;
   private final EarlierVersions earlier;
   private final InstallKeyChanges keys;
-  private final List<Kept> kept = new ArrayList<>();
-  private final List<RowImage> parents = new ArrayList<>();
-  private final List<PendingKey> children = new ArrayList<>();
+
+  /** For each pending key that another node has written, what its local row is based on. */
+  private final RowList kept;
+
+  private final RowList parents;
+  private final RowList children;
 
   /** Local rows whose resends were cancelled; they may hold writes that no trigger saw. */
   private final List<RowImage> overridden = new ArrayList<>();
 
   private Set<List<Long>> formerOrphans = Set.of();
-
-  private record Kept(RowImage key, RowState.Local local) {}
 
   /**
    * @param writers the writer window of the snapshot
@@ -63,6 +71,9 @@ final class InstallMerging {
     this.writers = writers;
     this.cause = cause;
     this.own = own;
+    this.kept = install.newList();
+    this.parents = install.newList();
+    this.children = install.newList();
     this.earlier = new EarlierVersions(tx, writers, cause);
     this.keys = new InstallKeyChanges(tx, writers, cause);
   }
@@ -86,10 +97,13 @@ final class InstallMerging {
   void beforeSettling() {
     ForeignKeyChecks checks = target.foreignKeys();
     if (checks.any() && target.keeps(MergeRule.INSTALL_CHECKS_ORDERED_DELETES)) {
-      install.pending().stream()
-          .map(install::local)
-          .filter(row -> row.tombstone() && checks.isReferenced(row))
-          .forEach(parents::add);
+      install.forEachPending(key -> noteParent(install.local(key)));
+    }
+  }
+
+  private void noteParent(RowImage row) {
+    if (row.tombstone() && target.foreignKeys().isReferenced(row)) {
+      parents.add(row, 0);
     }
   }
 
@@ -118,12 +132,12 @@ final class InstallMerging {
       return;
     }
     if (row.image().tombstone()) {
-      parents.add(row.image());
+      noteParent(row.image());
       if (seen.filter(RowImage::tombstone).isEmpty()) {
         keys.note(row);
       }
     } else if (target.foreignKeys().any()) {
-      children.add(key);
+      children.add(row.image().keyOnly(), 0);
     }
     if (untouched && target.isUntouched(row)) {
       if (seen.isEmpty() || seen.get().tombstone() || !differs(key, row, seen.get())) {
@@ -131,7 +145,9 @@ final class InstallMerging {
       }
       row.skip(); // it was displaced, or written before the window begins
     }
-    kept.add(new Kept(row.image().keyOnly(), local));
+    kept.add(
+        seen.orElse(row.image().keyOnly()),
+        (seen.isPresent() ? HAS_BASE : 0) | (local.inserts() ? INSERTS : 0));
   }
 
   private boolean differs(PendingKey key, ReplicaRow row, RowImage seen) {
@@ -147,9 +163,10 @@ final class InstallMerging {
   /** Call before the other rows are replaced. */
   void before() {
     // A displaced row stays here while it is pending, and may have got children meanwhile.
-    parents.addAll(target.shadowedTombstones());
+    target.shadowedTombstones().forEach(this::noteParent);
     if (target.foreignKeys().any() && target.keeps(MergeRule.INSTALL_UNDOES_MOVES)) {
-      target.foreignKeys().arrivingChildrenOf(parents).forEach(earlier::add);
+      parents.forEachPage(
+          PAGE_ROWS, page -> target.foreignKeys().arrivingChildrenOf(page).forEach(earlier::add));
     }
     formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
   }
@@ -163,8 +180,10 @@ final class InstallMerging {
     if (!checks.any() || !target.keeps(MergeRule.INSTALL_REPAIRS)) {
       return List.of();
     }
-    List<Orphan> found = new ArrayList<>(checks.childrenOf(parents));
-    children.forEach(key -> found.addAll(checks.missingParentsOf(install.local(key))));
+    List<Orphan> found = new ArrayList<>();
+    parents.forEachPage(PAGE_ROWS, page -> found.addAll(checks.childrenOf(page)));
+    children.forEach(
+        (key, tag) -> found.addAll(checks.missingParentsOf(tx.row(key).stored().orElse(key))));
     return found;
   }
 
@@ -180,18 +199,21 @@ final class InstallMerging {
     ForeignKeyRepair repair = new ForeignKeyRepair(repairs, earlier, writers, cause, true);
     keys.decide(repairs, repair);
     PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair, null);
-    for (Kept one : kept) {
-      Optional<ReplicaRow> row = tx.row(one.key()).hidden().map(it -> tx.row(it.content()));
-      WriterEntry replacer =
-          writers.unseenReplacer(one.key().keyHash(), cause.base(), cause.self(), cause.file());
-      if (row.isPresent() && replacer != null) {
-        rebase.afterForeign(
-            row.get(), one.local(), replacer.sort(), replacer.origin(), replacer.position());
-      } else if (row.isPresent()) {
-        rebase.afterForeign(
-            row.get(), one.local(), WriterEntry.Sort.UPDATED_WHOLE, 0, cause.position());
-      }
-    }
+    kept.forEach(
+        (base, tag) -> {
+          RowState.Local local =
+              new RowState.Local((tag & HAS_BASE) == 0 ? null : base, (tag & INSERTS) != 0, false);
+          Optional<ReplicaRow> row = tx.row(base).hidden().map(it -> tx.row(it.content()));
+          WriterEntry replacer =
+              writers.unseenReplacer(base.keyHash(), cause.base(), cause.self(), cause.file());
+          if (row.isPresent() && replacer != null) {
+            rebase.afterForeign(
+                row.get(), local, replacer.sort(), replacer.origin(), replacer.position());
+          } else if (row.isPresent()) {
+            rebase.afterForeign(
+                row.get(), local, WriterEntry.Sort.UPDATED_WHOLE, 0, cause.position());
+          }
+        });
     orphans().stream()
         .filter(orphan -> !formerOrphans.contains(identity(orphan)))
         .forEach(repair::repair);

@@ -71,13 +71,14 @@ final class InstallRules {
       tx.follow(moves(mine), last.maxSeq());
     }
 
-    for (PendingKey key : tx.pending()) {
-      if (merging.isPresent()) {
-        merging.get().pending(key, () -> keepLocal(key, mine, theirs));
-      } else {
-        var unused = keepLocal(key, mine, theirs);
-      }
-    }
+    tx.forEachPending(
+        key -> {
+          if (merging.isPresent()) {
+            merging.get().pending(key, () -> keepLocal(key, mine, theirs));
+          } else {
+            var unused = keepLocal(key, mine, theirs);
+          }
+        });
     merging.ifPresent(InstallMerging::before);
     tx.replaceRows(rules.keep(Rule.INSTALL_PARKS));
     if (theirs.writers().number() > 0) {

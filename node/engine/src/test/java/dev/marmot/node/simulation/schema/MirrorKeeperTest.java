@@ -65,6 +65,28 @@ final class MirrorKeeperTest {
   }
 
   @Test
+  void backlogBeyondTheHeapLimit_mergesWithASnapshot() throws Exception {
+    try (MergingCluster cluster = cluster(2_500)) {
+      cluster.node(1).kill();
+      Shop.execute(cluster.file(1), "UPDATE user SET login=-id");
+      Shop.execute(cluster.file(2), "UPDATE user SET password=id");
+      for (int i = 0; i < 30; i++) {
+        cluster.order(2);
+        cluster.node(2).catchUp();
+      }
+      cluster.node(1).start();
+
+      assertThat(cluster.node(1).install(cluster.node(2))).isTrue();
+
+      String merged = "SELECT id FROM user WHERE password=id AND login=-id";
+      assertThat(Shop.read(cluster.file(1), merged)).hasSize(2_500);
+      cluster.rest();
+      assertThat(Shop.read(cluster.file(3), merged)).hasSize(2_500);
+      assertThat(cluster.entries()).isEmpty();
+    }
+  }
+
+  @Test
   void damagedMirror_isMadeAgain_andWarnsOfTheRowsThatItLacks() throws Exception {
     try (MergingCluster cluster = cluster(3)) {
       MigratingNode node = cluster.node(1);
