@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 #include <sys/uio.h>
@@ -136,6 +137,12 @@ static void synced(int fd) {
   REAL(int, open, const char *, int, ...);
   REAL(int, ftruncate, int, off_t);
   if (S_ISDIR(st.st_mode)) return; /* power.py takes a file without a shadow as one that may be missing */
+  int known = access(path, F_OK) == 0;
+  make_directories(path);
+  int to = real_open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  /* One at a time: a slow sync would put its older size and bytes over those of a later one. */
+  while (to >= 0 && flock(to, LOCK_EX) != 0)
+    if (errno != EINTR) abort();
   struct range *dirty = NULL;
   int partly = 0;
   if (tracked(path)) {
@@ -146,9 +153,7 @@ static void synced(int fd) {
     pthread_mutex_unlock(&lock);
   }
   /* A new file can have the inode of one that was synced, and content that the kernel has copied. */
-  if (access(path, F_OK) != 0) partly = 0;
-  make_directories(path);
-  int to = real_open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (!known) partly = 0;
   /* A database must not be opened anew here: closing it would drop SQLite's locks. SQLite can read what it
      syncs; who opened a file for writing only has no locks of SQLite on it. */
   int from = fd, anew = tracked(path) || (fcntl(fd, F_GETFL) & O_ACCMODE) == O_WRONLY;
@@ -156,7 +161,7 @@ static void synced(int fd) {
     snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
     from = real_open(name, O_RDONLY | O_CLOEXEC);
   }
-  int failed = to < 0 || from < 0;
+  int failed = to < 0 || from < 0 || fstat(fd, &st) != 0;
   if (!failed && partly) {
     for (struct range *r = dirty; r; r = r->next) failed |= copy(from, to, r->from, r->to) != 0;
   } else if (!failed) {

@@ -35,6 +35,21 @@ for _ in range(2):
 print("written", flush=True)
 sys.stdin.read()
 """
+OVERLAP = """
+import os, sys, threading
+file, lost = os.open(sys.argv[1], os.O_RDWR | os.O_CREAT), 0
+def sync():
+    while True:
+        os.fsync(file)
+for _ in range(3):
+    threading.Thread(target=sync, daemon=True).start()
+for count in range(1, 500):
+    os.write(file, b"S" * 1000)
+    os.fsync(file)
+    lost += os.path.getsize(sys.argv[2]) < 1000 * count
+print(f"{lost} syncs undone" if lost else "written", flush=True)
+sys.stdin.read()
+"""
 COMMIT = """
 import sqlite3, sys
 db = sqlite3.connect(sys.argv[1], isolation_level=None)
@@ -101,6 +116,10 @@ class PowerTest(unittest.TestCase):
         self.killed(disk, COPY, os.path.join(self.root, "raft/copy"))
         with open(os.path.join(disk.shadow, "raft/copy"), "rb") as kept, open(os.__file__, "rb") as source:
             self.assertEqual(source.read(), kept.read())
+
+    def test_a_slow_sync_does_not_undo_a_later_one(self):
+        disk = power.Disk(self.root, self.library)
+        self.killed(disk, OVERLAP, os.path.join(self.root, "wal"), os.path.join(disk.shadow, "wal"))
 
     def test_a_disk_that_lies_loses_what_was_synced(self):
         self.assertTrue(any(not data.startswith(b"S" * 1000) for data in self.left("raft/log", lies=True)))
