@@ -10,7 +10,8 @@ import java.util.Optional;
  * @param position order log index at which it lost
  * @param losingOrigin node that wrote it, 0 when it is no longer known
  * @param now a tombstone of the row under the key that it has got, if it is {@link
- *     Reason#RENUMBERED}; of the row that has its children, if it is {@link Reason#DISPLACED}
+ *     Reason#RENUMBERED} or {@link Reason#ORPHANED}; of the row that has its children, if it is
+ *     {@link Reason#DISPLACED}
  * @param onlyIfWrittenIn present if the image lost only in case another node wrote it in this
  *     range; a store that can rule that out logs nothing. Never stored
  */
@@ -51,9 +52,25 @@ public record Conflict(
         images.stream().skip(1).findFirst());
   }
 
+  /** The same entry for a row that has got the key of this one. */
+  public Conflict nowUnder(RowImage row) {
+    return new Conflict(
+        losing, losingOrigin, winningOrigin, position, reason, Optional.of(row.keyOnly()));
+  }
+
   /** The same entry under another condition. */
   public Conflict onlyIfWrittenIn(Optional<ForgottenRange> range) {
     return new Conflict(losing, losingOrigin, winningOrigin, position, reason, now, range);
+  }
+
+  /** The {@link #now} of an entry whose row was added to the row under this key. */
+  public static RowImage absorbing(RowImage key) {
+    return key.keyOnly().edited(Edit.of(Edit.Kind.PATCH), false);
+  }
+
+  /** Whether its values are in another row. Only the entry of the node that added them says so. */
+  public boolean isAbsorbed() {
+    return now.filter(key -> key.edit().isPatch()).isPresent();
   }
 
   /** The image that lost, and what tells the row's new key, if it has one. */

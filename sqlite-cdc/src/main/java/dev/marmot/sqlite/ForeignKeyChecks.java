@@ -53,6 +53,13 @@ public interface ForeignKeyChecks {
   /** The same, and those to keys whose rows are {@code replaced}. */
   List<Orphan> missingParentsOf(RowImage child, Predicate<RowImage> replaced);
 
+  /**
+   * Whether a reference of the row that the policy repairs leads to no stored row. Also in a copy.
+   *
+   * @param counts is asked about the missing primary key
+   */
+  boolean lacksParent(RowImage child, Predicate<RowImage> counts);
+
   /** By key hash, tombstones of the stored rows that have one of these. Reads the whole table. */
   Map<Long, RowImage> keysWithHashes(String table, Set<Long> hashes);
 
@@ -91,6 +98,25 @@ public interface ForeignKeyChecks {
       boolean cascadesUpdates,
       Remedy remedy,
       List<SqliteValue> replacement) {
+    /** The columns of the reference that are outside the child's key. */
+    public List<Integer> columns() {
+      int keys = child.key().size();
+      return places.stream().filter(it -> it >= keys).map(it -> it - keys).toList();
+    }
+
+    /** Whether another reference would change the child's key. */
+    public boolean isInKey() {
+      return columns().size() < places.size();
+    }
+
+    /** What a version of the child has in the reference. */
+    public List<SqliteValue> referenceOf(RowImage row) {
+      int keys = row.key().size();
+      return places.stream()
+          .map(it -> it < keys ? row.key().get(it) : row.values().get(it - keys))
+          .toList();
+    }
+
     /** Whether the reference holds the parent's key. */
     public boolean toPrimaryKey() {
       int keys = parent.key().size();

@@ -45,6 +45,16 @@ public interface MergeTarget {
   /** Whether the image is known to violate a CHECK, NOT NULL or STRICT type of its table. */
   boolean violatesCheck(ReplicaRow row);
 
+  boolean hasGeneratedColumns(ReplicaRow row);
+
+  /**
+   * Whether two inserts with one UNIQUE value stand for one row, which gets the children of both.
+   */
+  boolean areDuplicates(RowImage later, RowImage earlier);
+
+  /** Whether the policy adds the counters of such rows. */
+  boolean upserts(String table);
+
   /** Whether the row's table has a declaration that an origin at this position did not know. */
   boolean isAlteredAfter(ReplicaRow row, int origin, long position);
 
@@ -94,6 +104,9 @@ public interface MergeTarget {
 
   /** The key that a pending UPDATE has given a row which is gone from the file. */
   Optional<List<SqliteValue>> newKey(ReplicaRow row);
+
+  /** The key from which a pending UPDATE has taken the row. */
+  Optional<List<SqliteValue>> formerKey(ReplicaRow row);
 
   /** Whether exactly one version of the row is on its way, and has the image's values. */
   boolean isInFlight(ReplicaRow row);

@@ -196,6 +196,24 @@ record SqliteForeignKeys(
     return found;
   }
 
+  @Override
+  public boolean lacksParent(RowImage child, Predicate<RowImage> counts) {
+    for (DeclaredForeignKeys.Declared key : keys().from(child.table())) {
+      Optional<List<SqliteValue>> values = at(key.from(), child, key.child());
+      if (values.isPresent()
+          && merges(key)
+          && in.open()
+              .get(
+                  WHAT,
+                  () ->
+                      (!key.toPrimaryKey() || counts.test(parent(key, values.get())))
+                          && !keys().hasParent(key, values.get()))) {
+        return !state().policy().says(PolicyRule.Kind.REPORT, child.table());
+      }
+    }
+    return false;
+  }
+
   /** The ordered row from which this node's pending writes have taken these UNIQUE values. */
   private @Nullable RowImage pendingParent(
       DeclaredForeignKeys.Declared key, List<SqliteValue> values) throws SQLException {
@@ -321,6 +339,7 @@ record SqliteForeignKeys(
   public boolean passChildren(RowImage displaced, RowImage survivor) {
     return (survivor.edit().kind() != Edit.Kind.NONE || state().policy().merges(survivor.table()))
         && isReferenced(survivor)
+        && !state().policy().keepsDistinct(survivor.table())
         && (displaced.values().equals(survivor.values())
             || state().policy().says(PolicyRule.Kind.FOLLOW, survivor.table()));
   }

@@ -16,6 +16,7 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.patch.RememberedRows;
 import dev.marmot.sqlite.patch.TableRules;
 import dev.marmot.sqlite.table.RowReader;
@@ -147,6 +148,27 @@ final class SqliteMerging implements MergeTarget {
     return rules(row)
         .filter(rules -> in.open().get("check a row", () -> rules.violatesCheck(row.image())))
         .isPresent();
+  }
+
+  @Override
+  public boolean hasGeneratedColumns(ReplicaRow row) {
+    return rules(row).filter(TableRules::hasGeneratedColumns).isPresent();
+  }
+
+  @Override
+  public boolean areDuplicates(RowImage later, RowImage earlier) {
+    return upserts(later.table())
+        || foreignKeys.passChildren(later, earlier)
+        || (foreignKeys.isReferenced(later)
+            && !state.policy().keepsDistinct(later.table())
+            && rules(tx.row(later)).filter(it -> it.differOnlyInTime(later, earlier)).isPresent());
+  }
+
+  @Override
+  public boolean upserts(String table) {
+    return state.policy().says(PolicyRule.Kind.UPSERT, table)
+        && state.policy().says(PolicyRule.Kind.COUNTER, table)
+        && !state.policy().keepsDistinct(table);
   }
 
   @Override
@@ -323,6 +345,13 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public Optional<List<SqliteValue>> formerKey(ReplicaRow row) {
+    return hasLostLocalWrites(row)
+        ? Optional.empty()
+        : recall(row, rows -> rows.formerKey(row.image()));
+  }
+
+  @Override
   public boolean isInFlight(ReplicaRow row) {
     if (keeps(MergeRule.FORGOTTEN_VERSIONS_COUNT)
         && (hasLostLocalWrites(row)
@@ -347,9 +376,8 @@ final class SqliteMerging implements MergeTarget {
   }
 
   private boolean hadOtherKey(ReplicaRow row) {
-    return !hasLostLocalWrites(row)
-        && keeps(MergeRule.CHANGED_KEYS_ARE_INSERTS)
-        && recall(row, rows -> rows.formerKey(row.image()))
+    return keeps(MergeRule.CHANGED_KEYS_ARE_INSERTS)
+        && formerKey(row)
             .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
             // This transaction may have deleted a row that was only updated here.
             .filter(

@@ -310,7 +310,8 @@ public final class CaptureSide implements AutoCloseable {
       RowImage image =
           changed.table().image(changed, large > 0 ? null : row, hash, over, withRowids);
       bytes += Slicer.rawBytes(image);
-      if (cost >= most || (bytes > limits.bytes() && !rows.isEmpty())) {
+      if ((cost >= most || (bytes > limits.bytes() && !rows.isEmpty()))
+          && PartEnd.mayPrecede(image, changed, rows)) {
         new PartEnd(tracker, keptAway, tail.changed(), maxSeq, kept).addTo(rows, tail.newest());
         return Optional.of(changes(rows, afterSeq, maxSeq, state, false, kept));
       }

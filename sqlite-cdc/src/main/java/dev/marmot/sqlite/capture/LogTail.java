@@ -123,7 +123,9 @@ final class LogTail {
         RowKey rowKey = table.rowKey(key);
         // A later change moves the key to the end; the first one tells whether the row is new.
         Changed before = changed.remove(rowKey);
-        if (before == null && (changed.size() >= limits.rows() || keyBytes > limits.bytes())) {
+        if (before == null
+            && (changed.size() >= limits.rows() || keyBytes > limits.bytes())
+            && !endsKeyChange(table, key, cause)) {
           fits = false;
           complete = false;
           return false;
@@ -140,5 +142,11 @@ final class LogTail {
     }
     newest = seq;
     return true;
+  }
+
+  /** The former key of a row follows its new one, and only together they tell that it is old. */
+  private boolean endsKeyChange(CaptureTable table, List<SqliteValue> key, ChangeLog.Cause cause)
+      throws SQLException {
+    return changed.size() == limits.rows() && cause.isUpdate() && table.reader().find(key) == null;
   }
 }

@@ -26,6 +26,11 @@ record PartEnd(
     Map<RowKey, CaptureTable.Changed> changed,
     long maxSeq,
     boolean kept) {
+  /** Not the former key of a row, which belongs with the new key just before it. */
+  static boolean mayPrecede(RowImage next, CaptureTable.Changed change, List<RowImage> rows) {
+    return !next.tombstone() || !change.begun().isUpdate() || rows.get(rows.size() - 1).tombstone();
+  }
+
   /**
    * @param newest row of the log's tail
    */

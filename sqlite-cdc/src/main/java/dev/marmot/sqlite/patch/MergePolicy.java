@@ -76,6 +76,13 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
     return says(PolicyRule.Kind.MERGE, table) && of(PolicyRule.Kind.OVERWRITE, table).isEmpty();
   }
 
+  /** Whether two inserts with one UNIQUE value never count as one row. */
+  public boolean keepsDistinct(String table) {
+    return says(PolicyRule.Kind.DISTINCT, table)
+        && of(PolicyRule.Kind.FOLLOW, table).isEmpty()
+        && of(PolicyRule.Kind.UPSERT, table).isEmpty();
+  }
+
   /** Whether a rule of this kind names the table, or all tables. */
   public boolean says(PolicyRule.Kind kind, String table) {
     return rules.stream()

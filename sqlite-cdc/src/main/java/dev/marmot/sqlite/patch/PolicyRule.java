@@ -39,9 +39,11 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
      * differ.
      */
     FOLLOW("TABLE or *"),
+    /** They never do, even if the two are equal. */
+    DISTINCT("TABLE or *"),
     /** Orphans in the table are logged and kept. */
     REPORT("TABLE or *"),
-    /** The counters of rows that two nodes insert under one key are added. */
+    /** The counters of rows that two nodes insert with one key or UNIQUE value are added. */
     UPSERT("TABLE or *");
 
     private final String syntax;
@@ -122,7 +124,12 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
 
   /** Whether both say how the same tables resolve conflicts. */
   boolean excludes(PolicyRule other) {
-    return isMode() && other.isMode() && table.equals(other.table);
+    return ((isMode() && other.isMode()) || (isAboutChildren() && other.isAboutChildren()))
+        && table.equals(other.table);
+  }
+
+  private boolean isAboutChildren() {
+    return kind == Kind.FOLLOW || kind == Kind.DISTINCT;
   }
 
   boolean isMode() {

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.CastQuery;
@@ -16,6 +17,7 @@ import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -35,6 +37,8 @@ public final class TableRules implements AutoCloseable {
   private final String encoding;
   private final TrackedTable table;
   private final List<Integer> notNull;
+  private final boolean generates;
+  private final Set<Integer> timestamps;
   private @Nullable Connection copy;
   private @Nullable CastQuery insert;
   private boolean checkable;
@@ -45,19 +49,40 @@ public final class TableRules implements AutoCloseable {
     declaration = ColumnTies.text(connection, schema);
     this.encoding = encoding;
     table = new TrackedTable(ties, encoding);
+    List<TableText.Definition> columns = TableText.parse(declaration).columns();
+    generates = columns.size() > schema.columns().size() + schema.shape().keyColumns().size();
+    timestamps =
+        columns.stream()
+            .filter(Timestamps::tellsWhenWritten)
+            .map(column -> ties.columns().indexOf(Sql.fold(column.name())))
+            .collect(Collectors.toSet());
     notNull =
-        TableText.parse(declaration).columns().stream()
+        columns.stream()
             .filter(TableText.Definition::notNull)
             .map(column -> ties.columns().indexOf(Sql.fold(column.name())))
             .filter(place -> place >= 0)
             .toList();
     checkable =
-        !ties.checked().isEmpty()
+        generates
+            || !ties.checked().isEmpty()
             || SqlTokens.of(declaration).stream().anyMatch(token -> token.is("STRICT"));
   }
 
   public ColumnGroups groups(MergePolicy policy, StoreOptions options) {
     return table.groups(policy, options);
+  }
+
+  /** A generated column can refuse a mix of two valid rows. */
+  public boolean hasGeneratedColumns() {
+    return generates;
+  }
+
+  /** Whether two rows are equal but for their keys and the times at which they were written. */
+  public boolean differOnlyInTime(RowImage one, RowImage other) {
+    return Stream.of(one, other)
+            .allMatch(
+                row -> row.shape().columns().equals(ties.table().columns()) && !row.tombstone())
+        && timestamps.containsAll(RowPatches.differing(one, other));
   }
 
   /**

@@ -47,7 +47,11 @@ public enum WireFeature {
   OWNERS(5),
 
   /** Patches of only some unique columns: an older node would overwrite or undo the others. */
-  SEPARATE_UNIQUE_COLUMNS(5);
+  SEPARATE_UNIQUE_COLUMNS(5),
+  /** {@code Record.validated}: an older node would come to other rows and another feed. */
+  VALIDATION(5),
+  /** The policy's rule {@code distinct}, which an older node cannot read. */
+  DISTINCT_ROWS(5);
 
   private final int format;
 

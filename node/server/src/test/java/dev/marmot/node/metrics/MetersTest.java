@@ -83,6 +83,7 @@ class MetersTest {
             false,
             false,
             false,
+            false,
             List.of(),
             KeyState.getDefaultInstance()));
   }

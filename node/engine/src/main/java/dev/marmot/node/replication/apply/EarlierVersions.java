@@ -8,9 +8,11 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +28,12 @@ final class EarlierVersions {
   /** By key hash. A patch stands for the row that its writer had. */
   private final Map<Long, List<RowImage>> replaced = new HashMap<>();
 
+  /**
+   * By the hash of its new key, what was under a row's former key; a tombstone for a key in
+   * between.
+   */
+  private final Map<Long, RowImage> rekeyed = new HashMap<>();
+
   EarlierVersions(ApplyTransaction tx, WriterWindow window, ForeignKeyRepair.Cause cause) {
     this.tx = tx;
     this.target = tx.merging().orElseThrow();
@@ -36,6 +44,30 @@ final class EarlierVersions {
   /** This change set replaces the version. Add the one that is to be restored first. */
   void add(RowImage version) {
     replaced.computeIfAbsent(version.keyHash(), hash -> new ArrayList<>(2)).add(version);
+  }
+
+  /** This change set gives the row another key. */
+  void rekeyed(RowImage before, RowImage newKey) {
+    rekeyed.put(newKey.keyHash(), before);
+  }
+
+  /** The ordered row whose key this change set, or a pending write, has changed to this one. */
+  Optional<RowImage> underFormerKey(RowImage row) {
+    Set<Long> passed = new HashSet<>();
+    Optional<RowImage> former = Optional.of(row.keyOnly());
+    while (former.filter(it -> it.tombstone() && passed.add(it.keyHash())).isPresent()) {
+      RowImage key = former.get();
+      former =
+          Optional.ofNullable(rekeyed.get(key.keyHash()))
+              .or(
+                  () ->
+                      target
+                          .formerKey(tx.row(key))
+                          .map(it -> tx.row(tx.under(key, it)))
+                          .filter(it -> it.stored().isEmpty() && it.pending().isPresent())
+                          .flatMap(target::ordered));
+    }
+    return former.filter(it -> !it.tombstone() && it.shape().equals(row.shape()));
   }
 
   /** The versions that this change set has replaced. */

@@ -1,7 +1,6 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
@@ -16,7 +15,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +33,7 @@ final class ForeignKeyRepair {
 
   private final Repairs repairs;
   private final EarlierVersions earlier;
+  private final MoveUndo moves;
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final ForeignKeyChecks checks;
@@ -90,6 +89,7 @@ final class ForeignKeyRepair {
       boolean concurrent) {
     this.repairs = repairs;
     this.earlier = earlier;
+    this.moves = new MoveUndo(repairs);
     this.tx = repairs.tx();
     this.target = repairs.target();
     this.checks = target.foreignKeys();
@@ -176,6 +176,7 @@ final class ForeignKeyRepair {
   /** A row has left the file, because another node deleted it. */
   void removed(RowImage row) {
     if (enabled) {
+      moves.deleted(row);
       removed.add(row);
     }
   }
@@ -305,7 +306,9 @@ final class ForeignKeyRepair {
    * that.
    */
   private Optional<Conflict> displacement(RowImage parent) {
-    if (!tx.row(parent).hasUniqueIndexes() && !storedKeys.any()) {
+    if (!tx.row(parent).hasUniqueIndexes()
+        && !storedKeys.any()
+        && checks.references(parent).stream().allMatch(it -> it >= parent.key().size())) {
       return Optional.empty(); // neither a value nor a key can have been taken first
     }
     boolean local = cause.own() || cause.isSnapshot();
@@ -346,7 +349,7 @@ final class ForeignKeyRepair {
   void repair(Orphan orphan) {
     Optional<RowImage> stored =
         tx.row(orphan.child()).stored().filter(it -> hasReference(it, orphan));
-    if (stored.isEmpty()) {
+    if (stored.isEmpty() || moves.isBack(orphan.parent())) {
       return;
     }
     RowImage child = stored.get();
@@ -355,7 +358,10 @@ final class ForeignKeyRepair {
       return;
     }
     // A row of a join table that cannot follow the survivor is there already.
-    boolean duplicate = displaced.flatMap(Conflict::now).isPresent() && columns(orphan).isEmpty();
+    boolean duplicate = displaced.flatMap(Conflict::now).isPresent() && orphan.columns().isEmpty();
+    if (keepsRekeyed(orphan, child, displaced.isPresent())) {
+      return;
+    }
     Optional<RowImage> before =
         earlier
             .all(child)
@@ -382,6 +388,32 @@ final class ForeignKeyRepair {
     }
   }
 
+  /** A row under a changed key looks new, but is old. False if the child is no such row. */
+  private boolean keepsRekeyed(Orphan orphan, RowImage child, boolean displaced) {
+    Optional<RowImage> rekeyed = earlier.underFormerKey(child);
+    if (rekeyed.isPresent()) {
+      boolean moved = !orphan.referenceOf(rekeyed.get()).equals(orphan.referenceOf(child));
+      if (moved) {
+        orphaned(orphan, child, rekeyed.get(), false);
+      }
+      return moved;
+    }
+    if (displaced || newKey(orphan).isPresent()) {
+      return false;
+    }
+    if (orphan.isInKey() && storedKeys.wasLeft(child) && orphan.remedy() != Remedy.REPORT) {
+      if (!undoDelete(orphan, orphan.parent())) {
+        keep(orphan);
+      }
+      return true;
+    }
+    // Only the later writer knows its former key.
+    return !alone
+        && !cause.isSnapshot()
+        && window.positionOf(child) < cause.position()
+        && storedKeys.isNewKey(child);
+  }
+
   /** Whether both were inserted lately, the child last, and Marmot has removed the parent. */
   private boolean isNewerThan(RowImage child, RowImage parent) {
     return contested.contains(parent.keyHash()) && window.insertedInOrder(parent, child);
@@ -391,14 +423,8 @@ final class ForeignKeyRepair {
     RowImage child = orphan.child();
     return row.shape().equals(child.shape())
         && row.values().size() == child.values().size()
-        && columns(orphan).stream()
+        && orphan.columns().stream()
             .allMatch(i -> row.values().get(i).equals(child.values().get(i)));
-  }
-
-  /** The columns of the reference that are outside the child's key. */
-  private static List<Integer> columns(Orphan orphan) {
-    int keys = orphan.child().key().size();
-    return orphan.places().stream().filter(it -> it >= keys).map(it -> it - keys).toList();
   }
 
   /** False if no row takes over the children of the displaced parent. */
@@ -410,11 +436,46 @@ final class ForeignKeyRepair {
     for (int i = 0; i < MOST_SURVIVORS && survivor.isPresent(); i++) {
       ReplicaRow there = tx.row(survivor.get());
       if (there.stored().isPresent() || there.parked().isPresent()) {
-        return repoint(child, orphan.places(), there.image().key());
+        return passOn(child, withReference(child, orphan.places(), there.image().key()));
       }
       survivor = displacement(there.image()).flatMap(Conflict::now);
     }
     return false;
+  }
+
+  /**
+   * The survivor may have that child already, such as a customer's only cart. Its own children then
+   * follow in turn.
+   */
+  private boolean passOn(RowImage child, RowImage changed) {
+    Conflict entry =
+        new Conflict(
+            child.plain().edited(Edit.INSERT, false),
+            writer(child),
+            0,
+            writtenAt(child),
+            Reason.DISPLACED);
+    boolean rekeys = !changed.key().equals(child.key());
+    if (replace(child, changed)) {
+      if (rekeys && checks.isReferenced(child)) {
+        tx.conflict(entry.nowUnder(changed));
+      }
+      return true;
+    }
+    ReplicaRow row = tx.row(changed);
+    Optional<RowImage> twin =
+        row.stored()
+            .filter(it -> rekeys)
+            .or(() -> row.colliders().stream().map(ReplicaRow::image).findFirst())
+            .filter(
+                it ->
+                    earlier.all(child).findFirst().filter(RowImage::tombstone).isPresent()
+                        && target.areDuplicates(changed, it));
+    if (twin.isPresent()) {
+      tx.conflict(entry.nowUnder(twin.get()));
+      delete(child);
+    }
+    return twin.isPresent();
   }
 
   /**
@@ -431,7 +492,7 @@ final class ForeignKeyRepair {
     if (moved
         && remedy != Remedy.REPORT
         && (keeps || remedy != Remedy.REPLACE || hasNewKey(orphan))
-        && undoMove(orphan, child, before)) {
+        && (undoMove(orphan, child, before) || undoDelete(orphan, orphan.parent()))) {
       return;
     }
     Conflict entry = log(orphan, child);
@@ -509,25 +570,40 @@ final class ForeignKeyRepair {
     return reused ? Optional.empty() : Optional.of(now);
   }
 
-  /** False if the former parent is gone, too, or a constraint refuses the former values. */
+  /** False if the former parent is gone for good, or a constraint refuses the former values. */
   private boolean undoMove(Orphan orphan, RowImage child, RowImage before) {
-    Optional<ColumnGroups> groups = target.groups(tx.row(child));
-    if (groups.isEmpty()) {
+    Optional<RowImage> found =
+        moves
+            .restored(orphan, child, before)
+            .filter(
+                it ->
+                    moves
+                        .missingParent(orphan, it)
+                        .map(parent -> undoDelete(orphan, parent))
+                        .orElse(true));
+    if (found.isEmpty()) {
       return false;
     }
-    // A position that is unique under its parent was chosen for the new one.
-    List<Integer> moved =
-        groups.get().changes(child, before).stream()
-            .filter(part -> !Collections.disjoint(part, columns(orphan)))
-            .flatMap(List::stream)
-            .toList();
-    RowImage restored = groups.get().revert(child, before, moved);
-    if (checks.missingParentsOf(restored).stream()
-        .anyMatch(it -> it.places().equals(orphan.places()))) {
-      return false;
+    RowImage restored = found.get();
+    Conflict entry =
+        orphan.isInKey()
+            ? entry(orphan, child.plain()).nowUnder(restored)
+            : entry(orphan, RowPatches.losing(child, restored));
+    boolean undone = replace(child, restored);
+    if (undone) {
+      tx.conflict(entry);
     }
-    Conflict entry = entry(orphan, RowPatches.losing(child, restored));
-    boolean undone = repairs.write(restored);
+    return undone;
+  }
+
+  /** The last resort for an old child whose reference cannot be cleared. */
+  private boolean undoDelete(Orphan orphan, RowImage parent) {
+    Conflict entry =
+        new Conflict(parent.keyOnly(), writer(parent), 0, writtenAt(parent), Reason.DELETED);
+    boolean undone =
+        orphan.replacement().isEmpty()
+            && successor(parent.keyOnly()).isEmpty()
+            && moves.undoDelete(parent);
     if (undone) {
       tx.conflict(entry);
     }
@@ -603,6 +679,11 @@ final class ForeignKeyRepair {
 
   /** Gives a reference other values; false if a constraint refuses them. */
   private boolean repoint(RowImage child, List<Integer> places, List<SqliteValue> reference) {
+    return replace(child, withReference(child, places, reference));
+  }
+
+  private RowImage withReference(
+      RowImage child, List<Integer> places, List<SqliteValue> reference) {
     List<SqliteValue> all = new ArrayList<>(child.key());
     all.addAll(child.values());
     for (int i = 0; i < places.size(); i++) {
@@ -610,10 +691,15 @@ final class ForeignKeyRepair {
     }
     List<SqliteValue> key = List.copyOf(all.subList(0, child.key().size()));
     RowImage changed = child.with(List.copyOf(all.subList(key.size(), all.size())));
-    if (key.equals(child.key())) {
+    return key.equals(child.key()) ? changed : tx.under(changed, key);
+  }
+
+  /** Stores another version of a row, which may have another key. */
+  private boolean replace(RowImage child, RowImage changed) {
+    if (changed.key().equals(child.key())) {
       return repairs.write(changed);
     }
-    ReplicaRow there = tx.row(tx.under(changed, key));
+    ReplicaRow there = tx.row(changed);
     if (there.stored().isPresent() || there.parked().isPresent()) {
       return false;
     }

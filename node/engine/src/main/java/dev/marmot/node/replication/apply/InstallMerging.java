@@ -165,8 +165,18 @@ final class InstallMerging {
     // A displaced row stays here while it is pending, and may have got children meanwhile.
     target.shadowedTombstones().forEach(this::noteParent);
     if (target.foreignKeys().any() && target.keeps(MergeRule.INSTALL_UNDOES_MOVES)) {
+      StoredKeyChanges changed = new StoredKeyChanges(writers, target.foreignKeys(), cause.base());
       parents.forEachPage(
-          PAGE_ROWS, page -> target.foreignKeys().arrivingChildrenOf(page).forEach(earlier::add));
+          PAGE_ROWS,
+          page -> {
+            for (RowImage child : target.foreignKeys().arrivingChildrenOf(page)) {
+              earlier.add(child);
+              changed
+                  .predecessor(child)
+                  .flatMap(key -> tx.row(key).stored())
+                  .ifPresent(before -> earlier.rekeyed(before, child));
+            }
+          });
     }
     formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
   }

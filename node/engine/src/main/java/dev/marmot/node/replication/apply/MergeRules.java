@@ -121,6 +121,11 @@ final class MergeRules {
       return;
     }
     resolved.add(one);
+    if (!sent.edit().newKey().isEmpty() && one.effect() != Effect.DROPPED && repair.watches(sent)) {
+      earlier.rekeyed(
+          (applying.own() ? target.ordered(row) : row.stored()).orElse(sent.keyOnly()),
+          tx.under(sent, sent.edit().newKey()));
+    }
     RowImage before = one.effect() == Effect.MERGED ? one.key().ordered() : null;
     if (!sent.tombstone() && one.effect() != Effect.DROPPED) {
       keepEarlier(row, before);

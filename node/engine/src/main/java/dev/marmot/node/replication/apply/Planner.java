@@ -293,6 +293,7 @@ public final class Planner {
         record.getUnfinished(),
         record.getResendsYield(),
         record.getUndoable(),
+        record.getValidated(),
         record.getChecksumsList(),
         record.getKeys());
   }

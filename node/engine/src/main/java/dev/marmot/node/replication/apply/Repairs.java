@@ -2,11 +2,14 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
+import java.util.Optional;
 
 /**
  * Marmot's own writes to this file, which are sent like an application's
@@ -29,6 +32,39 @@ record Repairs(ApplyTransaction tx, MergeTarget target, boolean yields) {
     } catch (RowRefusedException e) {
       return false; // the caller logs the row and tries another remedy
     }
+  }
+
+  /**
+   * Adds a removed row to the one that has its UNIQUE value, as an upsert would have. That is an
+   * ordinary write, since its increments must not yield. False if a constraint refuses the sum.
+   */
+  boolean upsert(RowImage removed, RowImage key) {
+    ReplicaRow winner = tx.row(key);
+    Optional<RowImage> found =
+        winner
+            .parked()
+            .map(it -> tx.row(it.image()).image())
+            .or(winner::stored)
+            .filter(it -> it.shape().equals(removed.shape()))
+            .map(RowImage::plain);
+    if (found.isEmpty()) {
+      return false;
+    }
+    RowImage before = found.get();
+    ColumnGroups groups = target.groups(winner).orElseThrow();
+    RowImage sum =
+        RowPatches.apply(
+            before, before.with(removed.values()).edited(groups.upsert(removed.values()), false));
+    ReplicaRow row = tx.row(groups.revert(sum, before, groups.unique()));
+    if (target.violatesCheck(row)
+        || !row.colliders().isEmpty()
+        || row.awaitsParent()
+        || !(row.write() instanceof WriteResult.Stored)) {
+      return false;
+    }
+    row.unpark();
+    new Repairs(tx, target, false).send(row, before);
+    return true;
   }
 
   void delete(RowImage image) {

@@ -54,7 +54,10 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     }
   }
 
-  /** The CHECK constraints of a table with counters; a CHECK's other columns form one group. */
+  /**
+   * The CHECK constraints of a table with counters or generated columns; a CHECK's other columns
+   * form one group.
+   */
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}
 
   /** Whether the image has no effect, whatever the ordered row is. */

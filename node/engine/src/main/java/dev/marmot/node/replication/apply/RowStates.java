@@ -202,7 +202,10 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
     }
     return target()
         .groups(row)
-        .filter(it -> !it.counters().isEmpty())
+        .filter(
+            it ->
+                !it.counters().isEmpty()
+                    || (changes().validated() && target().hasGeneratedColumns(row)))
         .map(
             groups -> new Resolver.Checks(groups, merged -> target().violatesCheck(tx.row(merged))))
         .orElse(null);

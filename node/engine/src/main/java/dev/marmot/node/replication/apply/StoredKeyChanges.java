@@ -19,6 +19,8 @@ final class StoredKeyChanges {
   private final long base;
   private final Map<String, Map<Long, RowImage>> keysByTable = new HashMap<>();
   private @Nullable Map<Long, Long> changes;
+  private @Nullable Set<Long> left;
+  private final Map<Long, Long> formerKeys = new HashMap<>();
 
   /**
    * @param base only changes after this position count
@@ -32,6 +34,7 @@ final class StoredKeyChanges {
   private Map<Long, Long> changes() {
     if (changes == null) {
       changes = window.keyChangesAfter(base);
+      changes.forEach((from, to) -> formerKeys.put(to, from));
     }
     return changes;
   }
@@ -44,12 +47,30 @@ final class StoredKeyChanges {
     return changes().containsKey(key.keyHash());
   }
 
+  /** Whether a row has left this key lately, so that a row under it may have returned. */
+  boolean wasLeft(RowImage key) {
+    if (left == null) {
+      left = window.formerKeys();
+    }
+    return left.contains(key.keyHash());
+  }
+
+  boolean isNewKey(RowImage key) {
+    return any() && formerKeys.containsKey(key.keyHash());
+  }
+
+  /** A tombstone under the key that the row has in a file which lacks those changes. */
+  Optional<RowImage> predecessor(RowImage key) {
+    return isNewKey(key) ? follow(key, formerKeys) : Optional.empty();
+  }
+
   /** A tombstone under the key that the row has in this file now. */
   Optional<RowImage> successor(RowImage gone) {
-    Map<Long, Long> all = changes();
-    if (!all.containsKey(gone.keyHash())) {
-      return Optional.empty();
-    }
+    return wasChanged(gone) ? follow(gone, changes()) : Optional.empty();
+  }
+
+  /** An instance follows the changes in one direction only. */
+  private Optional<RowImage> follow(RowImage gone, Map<Long, Long> all) {
     Map<Long, RowImage> keys =
         keysByTable.computeIfAbsent(
             gone.table(), table -> checks.keysWithHashes(table, Set.copyOf(all.values())));

@@ -429,24 +429,38 @@ final class UniqueRepair {
   /** The entry of a new row says so, since its children may go with it. */
   private void remove(Loss loss, boolean isNew) {
     RowImage row = loss.row().plain();
-    Conflict entry =
-        log(
-            loss,
-            isNew ? row.edited(Edit.INSERT, false) : row,
-            Reason.DISPLACED,
-            Optional.ofNullable(doubles.get(row.keyHash()))
-                .map(KeyChanges.FirstKey::key)
-                .or(
-                    () ->
-                        Optional.of(loss.winner())
-                            .filter(winner -> target.foreignKeys().passChildren(row, winner)))
-                .map(RowImage::keyOnly));
     repairs.delete(row);
+    Optional<RowImage> survivor =
+        Optional.ofNullable(doubles.get(row.keyHash()))
+            .map(first -> first.key().keyOnly())
+            .or(() -> survivor(loss, isNew));
+    Conflict entry =
+        log(loss, isNew ? row.edited(Edit.INSERT, false) : row, Reason.DISPLACED, survivor);
     references.displaced(row);
     if (!isNew) {
       removed.add(entry);
       target.notUndone(entry);
     }
+  }
+
+  /** The key of the winner, if it takes over the loser's children. */
+  private Optional<RowImage> survivor(Loss loss, boolean isNew) {
+    RowImage key = loss.winner().keyOnly();
+    if (!isNew || !applying.changes().validated()) {
+      return Optional.of(key)
+          .filter(it -> target.foreignKeys().passChildren(loss.row(), loss.winner()));
+    }
+    if (target.upserts(key.table()) && isOwnInsert(loss.row()) && repairs.upsert(loss.row(), key)) {
+      return Optional.of(Conflict.absorbing(key));
+    }
+    return Optional.of(key).filter(it -> target.areDuplicates(loss.row(), loss.winner()));
+  }
+
+  /** Only one node meets that, and only once. */
+  private boolean isOwnInsert(RowImage row) {
+    return applying.own()
+        && !yielded.contains(row.keyHash())
+        && earlier.replaced(row).anyMatch(RowImage::tombstone);
   }
 
   private Conflict log(Loss loss, RowImage image, Reason reason, Optional<RowImage> survivor) {

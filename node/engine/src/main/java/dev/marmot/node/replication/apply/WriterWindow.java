@@ -268,6 +268,19 @@ public final class WriterWindow {
     return changes;
   }
 
+  /** The hashes of all keys that rows have left for other keys. */
+  Set<Long> formerKeys() {
+    Set<Long> hashes = new HashSet<>();
+    for (WriterEntry entry : entries) {
+      for (int i = 0;
+          entry.sort() == WriterEntry.Sort.KEY_CHANGES && i < entry.keyHashes().length;
+          i += 2) {
+        hashes.add(entry.keyHashes()[i]);
+      }
+    }
+    return hashes;
+  }
+
   /** By key hash, what was written after a position; the window must reach back to it. */
   Map<Long, Since> writesAfter(long position) {
     Set<Long> existing = new HashSet<>();

@@ -21,6 +21,7 @@ import java.util.List;
  * @param unfinished its origin has changed or deleted further rows and has not sent them yet
  * @param resendsYield its resent rows lose against writes that the origin had not seen
  * @param undoable its writes are undone where they violate a constraint of a table that merges
+ * @param validated see {@code Record.validated}
  * @param checksums of the tables that schema changes rewrote, with these rows applied
  * @param keys what a single writer's file has besides its rows
  */
@@ -36,6 +37,7 @@ public record ChangeSet(
     boolean unfinished,
     boolean resendsYield,
     boolean undoable,
+    boolean validated,
     List<TableChecksum> checksums,
     KeyState keys) {
   public ChangeSet {
@@ -56,6 +58,7 @@ public record ChangeSet(
         rows,
         List.of(),
         0,
+        false,
         false,
         false,
         false,
@@ -94,6 +97,7 @@ public record ChangeSet(
         unfinished,
         resendsYield,
         undoable,
+        validated,
         checksums,
         keys);
   }

@@ -2,6 +2,7 @@ package dev.marmot.node.replication.origin;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.Outlines;
@@ -17,9 +18,9 @@ import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 
 /** Cuts what was captured into chunks and writes its record. Immutable. */
 public final class Cutter {
@@ -29,20 +30,20 @@ public final class Cutter {
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
-  private final BooleanSupplier undoable;
+  private final Predicate<WireFeature> allowed;
   private final ProtocolRules rules;
 
   /**
    * @param shards number of data shards now; where a chunk goes has no meaning
-   * @param undoable whether all members undo a conflicting write
+   * @param allowed what all members support
    */
   public Cutter(
       int self,
       IntSupplier shards,
       int inlineLimit,
-      BooleanSupplier undoable,
+      Predicate<WireFeature> allowed,
       ProtocolRules rules) {
-    this.undoable = undoable;
+    this.allowed = allowed;
     this.self = self;
     this.shards = shards;
     this.inlineLimit = inlineLimit;
@@ -120,7 +121,8 @@ public final class Cutter {
         .setCapturedMillis(captured.atMillis())
         .setUnfinished(captured.unfinished())
         .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
-        .setUndoable(undoable.getAsBoolean())
+        .setUndoable(allowed.test(WireFeature.UNDO))
+        .setValidated(allowed.test(WireFeature.VALIDATION))
         .addAllChecksums(captured.checksums());
     if (captured.keys().getSerializedSize() > 0) {
       record.setKeys(captured.keys());

@@ -108,13 +108,7 @@ public final class Origin {
     this.counter = counter;
     this.options = options;
     this.rules = rules;
-    this.cutter =
-        new Cutter(
-            self,
-            logs::shards,
-            options.inlineLimit(),
-            () -> options.allowed().test(WireFeature.UNDO),
-            rules);
+    this.cutter = new Cutter(self, logs::shards, options.inlineLimit(), options.allowed(), rules);
     this.large = new LargeTransactions(options.limits());
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);

@@ -59,13 +59,13 @@ record PolicyHandler(NodeParts node) {
     if (added.isEmpty() && removed.isEmpty()) {
       throw ClusterFaults.invalid("add: must name a rule, such as `counter posts.views`");
     }
-    boolean upserts = added.stream().anyMatch(rule -> rule.kind() == PolicyRule.Kind.UPSERT);
-    if (node.peers().clusterFormat()
-        < (upserts ? WireFeature.UPSERTS : WireFeature.MERGING).format()) {
-      throw new ControlException(
-          Kind.UNAVAILABLE,
-          "cannot change the policy: not all members are known to support %s; upgrade and start them, then try again"
-              .formatted(upserts ? "the rule upsert" : "merging"));
+    require(WireFeature.MERGING, "merging");
+    for (PolicyRule rule : added) {
+      if (rule.kind() == PolicyRule.Kind.UPSERT) {
+        require(WireFeature.UPSERTS, "the rule upsert");
+      } else if (rule.kind() == PolicyRule.Kind.DISTINCT) {
+        require(WireFeature.DISTINCT_ROWS, "the rule distinct");
+      }
     }
     MergePolicy present = view().present();
     for (PolicyRule rule : removed) {
@@ -81,6 +81,15 @@ record PolicyHandler(NodeParts node) {
           "add: " + problems.get(0) + "; correct it, or add it anyway with --force");
     }
     return order(added, removed, System.nanoTime() + ORDERED_WITHIN.toNanos(), 0);
+  }
+
+  private void require(WireFeature feature, String name) {
+    if (node.peers().clusterFormat() < feature.format()) {
+      throw new ControlException(
+          Kind.UNAVAILABLE,
+          "cannot change the policy: not all members are known to support %s; upgrade and start them, then try again"
+              .formatted(name));
+    }
   }
 
   private static List<PolicyRule> rules(String option, String text) {
