@@ -161,4 +161,18 @@ public final class UniqueColumns implements AutoCloseable {
       probe.close();
     }
   }
+
+  /** The stored rows that have a UNIQUE value of an image, on any connection. */
+  public static List<StoredRow> collidersIn(
+      Connection connection, TableSchema table, RowImage image) throws SQLException {
+    try (RowReader reader = new RowReader(connection, table, Long.MAX_VALUE);
+        UniqueColumns unique =
+            new UniqueColumns(
+                connection,
+                table,
+                reader,
+                new PerShape<>(shape -> ShapeMapping.of(shape, table.shape())))) {
+      return unique.colliders(image);
+    }
+  }
 }

@@ -98,9 +98,9 @@ public final class RemovalLedger {
         Collections.unmodifiableMap(tables));
   }
 
-  /** Adds the entries that are not listed yet. */
+  /** Adds the entries that are not listed yet. One that is reviewed becomes so in any case. */
   public Summary add(List<RemovedRow> rows) throws SQLException {
-    return put(rows, "");
+    return put(rows, " AND (?2<>'REVIEWED' OR state=?2)");
   }
 
   /** The same, and listed entries move on to a later state. */

@@ -60,4 +60,19 @@ public record DeclaredReference(String child, List<String> from, String parent, 
       return query.bind(key).number(0) == 1;
     }
   }
+
+  /** Whether a row is stored that these values of the child's columns reference. */
+  public boolean hasParent(Connection connection, List<SqliteValue> values) throws SQLException {
+    try (CastQuery query =
+        new CastQuery(
+            connection,
+            parameters ->
+                IntStream.range(0, to.size())
+                    .mapToObj(i -> Sql.quote(to.get(i)) + "=+" + parameters.at(i + 1))
+                    .collect(
+                        Collectors.joining(
+                            " AND ", "SELECT 1 FROM main." + Sql.quote(parent) + " WHERE ", "")))) {
+      return query.bind(values).number(0) == 1;
+    }
+  }
 }

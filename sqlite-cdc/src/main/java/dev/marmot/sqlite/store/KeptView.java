@@ -8,6 +8,7 @@ import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.db.Waiting;
@@ -16,14 +17,17 @@ import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.kept.RemovalLedger;
+import dev.marmot.sqlite.merge.DeclaredReference;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** What is kept beside the tables, for operators and for other nodes. Thread-safe. */
 public final class KeptView {
@@ -131,6 +135,12 @@ public final class KeptView {
         .withSchema("read the row", (in, schema) -> LosingRows.present(in, schema, losing));
   }
 
+  /** Whether another row has a UNIQUE value of one that lost. */
+  public boolean collides(RowImage losing) {
+    return status()
+        .withSchema("read the row", (in, schema) -> LosingRows.collides(in, schema, losing));
+  }
+
   /** One entry of the conflict log, or of its archive. */
   public Optional<Conflict> conflict(long id, boolean archived) {
     List<Conflict> found = new ArrayList<>(1);
@@ -164,6 +174,61 @@ public final class KeptView {
     return writeLosing(conflict(id, true));
   }
 
+  /** Reads the whole conflict log, and the archive if asked. */
+  public ConflictUnits units(boolean archive) {
+    ConflictUnits units =
+        new ConflictUnits(status().read("read the schema", DeclaredReference::read));
+    if (archive) {
+      archivedConflicts(
+          0,
+          entry -> {
+            units.add(entry, true);
+            return true;
+          });
+    }
+    conflicts(
+        0,
+        entry -> {
+          units.add(entry, false);
+          return true;
+        });
+    return units;
+  }
+
+  /**
+   * Restores a displaced row with its dependents, in one transaction; see {@link UnitRestore#run}.
+   */
+  public UnitRestore.Result putBackUnit(Conflict root, Map<String, SqliteValue> values) {
+    ConflictUnits units = units(true);
+    List<Conflict> members =
+        units.members(root).stream()
+            .map(
+                it ->
+                    conflict(it.head().id(), it.archived())
+                        .orElseThrow(
+                            () ->
+                                new IllegalArgumentException(
+                                    "its entries are being archived; try again")))
+            .toList();
+    UnitRestore.Result result =
+        status()
+            .withSchema(
+                "write the rows",
+                (in, schema) ->
+                    Waiting.immediately(
+                        in,
+                        "write the rows",
+                        () -> new UnitRestore(in, schema, units).run(root, values, members)));
+    Set<Long> restored =
+        result.dependents().stream().map(it -> it.losing().keyHash()).collect(Collectors.toSet());
+    List<ConflictHead> heads = new ArrayList<>(List.of(head(0, root)));
+    units.entries(root).stream()
+        .filter(it -> restored.contains(it.keyHash()))
+        .forEach(it -> heads.add(it.head()));
+    retention.ifPresent(it -> it.removedRows().restored(heads));
+    return result;
+  }
+
   private Optional<RowImage> writeLosing(Optional<Conflict> found) {
     Optional<RowImage> losing = found.map(Conflict::losing);
     losing.ifPresent(
@@ -180,7 +245,7 @@ public final class KeptView {
                                 LosingRows.putBack(in, schema, found.get());
                                 return true;
                               }));
-          retention.ifPresent(it -> it.removedRows().restored(head(0, found.get())));
+          retention.ifPresent(it -> it.removedRows().restored(List.of(head(0, found.get()))));
         });
     return losing;
   }
@@ -208,7 +273,7 @@ public final class KeptView {
     return lackingConflicts(heads).stream().map(head -> theirs.get((int) head.id())).toList();
   }
 
-  private static ConflictHead head(long id, Conflict entry) {
+  static ConflictHead head(long id, Conflict entry) {
     RowKey key = new RowKey(entry.losing().table(), ConflictKeys.of(entry.losing()));
     return new ConflictHead(
         id,

@@ -2,7 +2,7 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.apply.UniqueColumns;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.merge.DeclaredReference;
@@ -57,6 +57,13 @@ final class LosingRows {
     return table(schema, losing).isPresent() && present(connection, schema, losing).isEmpty();
   }
 
+  /** Whether a row under another key has one of its UNIQUE values. */
+  static boolean collides(Connection connection, DatabaseSchema schema, RowImage row)
+      throws SQLException {
+    return UniqueColumns.collidersIn(connection, unchangedTable(schema, row), row).stream()
+        .anyMatch(it -> !it.key().equals(row.key()));
+  }
+
   /** The tables with rows that reference the row under the same key. */
   static List<String> referencing(Connection connection, DatabaseSchema schema, RowImage row)
       throws SQLException {
@@ -75,20 +82,30 @@ final class LosingRows {
   /** Writes the row, or deletes it when that is what lost; the application's triggers fire. */
   static void putBack(Connection connection, DatabaseSchema schema, Conflict conflict)
       throws SQLException {
-    RowImage losing = conflict.losing();
+
     // The other columns of a merged row have not lost, and may have newer values.
     List<String> lost = ROW_STAYS.contains(conflict.reason()) ? conflict.lostColumns() : List.of();
-    TableSchema table =
-        table(schema, losing)
-            .filter(found -> losing.tombstone() || found.columns().equals(losing.shape().columns()))
-            .orElseThrow(
-                () ->
-                    new SqliteReplicationException(
-                        "cannot write the row again: table %s is gone, or has other columns now"
-                            .formatted(losing.table()),
-                        null));
-    List<SqliteValue> values = new ArrayList<>(losing.key());
-    values.addAll(losing.values());
+    write(connection, schema, conflict.losing(), lost);
+  }
+
+  static TableSchema unchangedTable(DatabaseSchema schema, RowImage losing) {
+    return table(schema, losing)
+        .filter(found -> losing.tombstone() || found.columns().equals(losing.shape().columns()))
+        .orElseThrow(
+            () ->
+                new SqliteReplicationException(
+                    "cannot write the row again: table %s is gone, or has other columns now"
+                        .formatted(losing.table()),
+                    null));
+  }
+
+  /**
+   * @param lost the columns to change if a row is there; none for all
+   */
+  static void write(
+      Connection connection, DatabaseSchema schema, RowImage losing, List<String> lost)
+      throws SQLException {
+    TableSchema table = unchangedTable(schema, losing);
     try (CastQuery write =
         new CastQuery(
             connection,
@@ -98,7 +115,7 @@ final class LosingRows {
                         .formatted(
                             Sql.quote(table.name()), RowReader.keyCondition(table, parameters))
                     : upsert(table, lost, parameters))) {
-      var unused = write.bind(values).update();
+      var unused = write.bind(new NamedRow(losing).all()).update();
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.ReplicaState;
@@ -99,11 +100,13 @@ public final class RemovalReview {
     List<RemovedRow> found = new ArrayList<>();
     for (ConflictHead head : heads) {
       if (REMOVING.contains(head.reason()) || UNCLEAR.contains(head.reason())) {
-        boolean removed =
-            status
-                .get()
-                .withSchema("read the conflict log", (in, schema) -> isRemoved(in, schema, head));
-        found.add(new RemovedRow(head, removed ? State.REMOVED : State.KEPT));
+        found.add(
+            new RemovedRow(
+                head,
+                status
+                    .get()
+                    .withSchema(
+                        "read the conflict log", (in, schema) -> stateOf(in, schema, head))));
       }
     }
     if (!found.isEmpty()) {
@@ -114,25 +117,33 @@ public final class RemovalReview {
     return heads.size() == BATCH;
   }
 
-  private boolean isRemoved(Connection in, DatabaseSchema schema, ConflictHead head)
+  private State stateOf(Connection in, DatabaseSchema schema, ConflictHead head)
       throws SQLException {
     List<LoggedConflict> found = new ArrayList<>(1);
     ConflictLog.forEach(in, head.id() - 1, entry -> entry.id() == head.id() && !found.add(entry));
     if (found.isEmpty() || found.get(0).conflict().losing().tombstone()) {
-      return false;
+      return State.KEPT;
     }
-    RowImage row = found.get(0).conflict().losing();
+    Conflict entry = found.get(0).conflict();
+    if (entry.isAbsorbed()) {
+      return State.REVIEWED;
+    }
+    RowImage row = entry.losing();
     // Today's table tells nothing about an old entry: the application may have deleted its row.
     return row.edit().former().isEmpty()
-        && (REMOVING.contains(head.reason())
-            || (found.get(0).timeMillis() >= summary.sinceMillis()
-                && LosingRows.isMissing(in, schema, row)));
+            && (REMOVING.contains(head.reason())
+                || (found.get(0).timeMillis() >= summary.sinceMillis()
+                    && entry.now().isEmpty()
+                    && LosingRows.isMissing(in, schema, row)))
+        ? State.REMOVED
+        : State.KEPT;
   }
 
-  /** An operator has written the entry's row back. */
-  synchronized void restored(ConflictHead entry) {
+  /** An operator has written the rows of these entries back. */
+  synchronized void restored(List<ConflictHead> entries) {
     try {
-      summary = ledger.raise(List.of(new RemovedRow(entry, State.REVIEWED)));
+      summary =
+          ledger.raise(entries.stream().map(it -> new RemovedRow(it, State.REVIEWED)).toList());
     } catch (SQLException e) {
       fail(e); // the row is back all the same
     }

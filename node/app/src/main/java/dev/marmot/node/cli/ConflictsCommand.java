@@ -14,6 +14,7 @@ import dev.marmot.proto.v1.RestoreConflictRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -31,6 +32,7 @@ import picocli.CommandLine.ParentCommand;
     sortOptions = false)
 final class ConflictsCommand extends PaneCommand {
   private static final int PAGE = 1_000;
+  private static final int MAX_HINTS = 5;
   private static final long FOLLOW_MILLIS = 500;
 
   @Option(
@@ -87,7 +89,7 @@ final class ConflictsCommand extends PaneCommand {
     if (limit < 0) {
       throw new ControlException(Kind.INVALID, "limit: must not be negative (got " + limit + ")");
     }
-    ConflictsReply first = page(0, 1);
+    ConflictsReply first = page(0, 1, false);
     if (!archived && first.getArchived() > 0) {
       note(first.getArchived() + " older lost rows are archived; list them with --archived");
     }
@@ -97,7 +99,7 @@ final class ConflictsCommand extends PaneCommand {
     long last = limit == 0 ? 0 : beforeNewest(first);
     boolean header = !json;
     while (true) {
-      List<ConflictEntry> page = page(last, PAGE).getConflictsList();
+      List<ConflictEntry> page = page(last, PAGE, true).getConflictsList();
       if (!page.isEmpty()) {
         print(page, header);
         header = false;
@@ -124,13 +126,13 @@ final class ConflictsCommand extends PaneCommand {
     List<Long> ids = new ArrayList<>(List.of(0L));
     List<ConflictEntry> page;
     do {
-      page = page(ids.get(ids.size() - 1), PAGE).getConflictsList();
+      page = page(ids.get(ids.size() - 1), PAGE, false).getConflictsList();
       page.forEach(entry -> ids.add(entry.getId()));
     } while (!page.isEmpty());
     return ids.get((int) Math.max(0, ids.size() - 1 - limit));
   }
 
-  private ConflictsReply page(long after, int limit) {
+  private ConflictsReply page(long after, int limit, boolean dependents) {
     ConflictsRequest request =
         ConflictsRequest.newBuilder()
             .setAfter(after)
@@ -139,6 +141,7 @@ final class ConflictsCommand extends PaneCommand {
             .setOrigin(origin)
             .setArchived(archived)
             .setLimit(limit)
+            .setDependents(dependents)
             .build();
     return node().ask(stub -> stub.conflicts(request));
   }
@@ -169,6 +172,14 @@ final class ConflictsCommand extends PaneCommand {
     table.appendTo(text);
     out().print(fit(text));
     out().flush();
+    page.stream()
+        .filter(entry -> entry.getDependents() > 0)
+        .limit(MAX_HINTS)
+        .forEach(
+            entry ->
+                note(
+                    "entry %1$d took %2$d dependent rows with it; `marmot conflicts restore %1$d` restores them with --under-winner or --set COLUMN=VALUE"
+                        .formatted(entry.getId(), entry.getDependents())));
   }
 
   private static List<ColumnValue> lost(ConflictEntry entry) {
@@ -195,6 +206,19 @@ final class ConflictsCommand extends PaneCommand {
     @Option(names = "--force", description = "Proceed even if rows get another parent.")
     private boolean force;
 
+    @Option(
+        names = "--under-winner",
+        description =
+            "For a DISPLACED row: restore the rows that went with it, under the row that has its UNIQUE value.")
+    private boolean underWinner;
+
+    @Option(
+        names = "--set",
+        paramLabel = "COLUMN=VALUE",
+        description =
+            "For a DISPLACED row: restore it with this value or NULL, and the rows that went with it. Repeatable.")
+    private List<String> set = List.of();
+
     private RestoreConflict(Environment environment) {
       super(environment);
     }
@@ -206,18 +230,29 @@ final class ConflictsCommand extends PaneCommand {
               .setId(id)
               .setArchived(archived || (parent != null && parent.archived))
               .setSafe(!force)
+              .setUnderWinner(underWinner)
+              .setSet(set.stream().map(line -> line + "\n").collect(Collectors.joining()))
               .build();
       RestoreConflictReply reply = node().change(stub -> stub.restoreConflict(request));
-      tell(
-          reply,
-          "restored %s %s%s"
-              .formatted(
-                  RowText.printable(reply.getTable()),
-                  RowText.of(reply.getKeyList()),
-                  reply.getReplacedCount() == 0
-                      ? ""
-                      : "; it replaces " + RowText.of(reply.getReplacedList())));
+      tell(reply, "restored " + describe(reply));
       return ExitCode.OK;
+    }
+
+    private String describe(RestoreConflictReply reply) {
+      String row = RowText.printable(reply.getTable()) + " " + RowText.of(reply.getKeyList());
+      if (!underWinner && set.isEmpty()) {
+        return row
+            + (reply.getReplacedCount() == 0
+                ? ""
+                : "; it replaces " + RowText.of(reply.getReplacedList()));
+      }
+      String dependents = reply.getDependents() + " dependent rows";
+      return (underWinner ? dependents + " under " + row : row + " and " + dependents)
+          + (reply.getDependentsLeft() == 0
+              ? ""
+              : "; "
+                  + reply.getDependentsLeft()
+                  + " more lack another parent, and stay in the conflict log");
     }
   }
 

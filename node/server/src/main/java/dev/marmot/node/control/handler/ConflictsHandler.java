@@ -1,5 +1,6 @@
 package dev.marmot.node.control.handler;
 
+import com.google.common.base.Suppliers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Limits;
@@ -15,11 +16,16 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.store.ConflictRetention.Usage;
+import dev.marmot.sqlite.store.ConflictUnits;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.store.UnitRestore;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,7 +47,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
             .setTotal(archived ? archive.entries() : counts.conflicts())
             .setNewestId(archived ? archive.newestId() : counts.newestConflict())
             .setArchived(archive.entries());
-    List<RowImage> losing = new ArrayList<>();
+    List<Conflict> listed = new ArrayList<>();
     int[] bytes = {0};
     Predicate<LoggedConflict> collect =
         logged -> {
@@ -50,7 +56,7 @@ record ConflictsHandler(SqliteReplicaStore store) {
           }
           ConflictEntry entry = entry(logged, new ColumnText(charset));
           reply.addConflicts(entry);
-          losing.add(logged.conflict().losing());
+          listed.add(logged.conflict());
           bytes[0] += entry.getSerializedSize();
           return reply.getConflictsCount() < limit && bytes[0] < PAGE_BYTES;
         };
@@ -59,14 +65,28 @@ record ConflictsHandler(SqliteReplicaStore store) {
     } else {
       store.kept().conflicts(request.getAfter(), collect);
     }
-    for (int i = 0; request.getPresent() && i < losing.size(); i++) {
-      ConflictEntry.Builder entry = reply.getConflictsBuilder(i);
-      store
-          .kept()
-          .present(losing.get(i))
-          .ifPresent(row -> entry.addAllPresent(new ColumnText(charset).values(row)));
-    }
+    describe(request, listed, reply);
     return reply.build();
+  }
+
+  private void describe(
+      ConflictsRequest request, List<Conflict> listed, ConflictsReply.Builder reply) {
+    Charset charset = store.charset();
+    Supplier<ConflictUnits> units =
+        Suppliers.memoize(() -> store.kept().units(request.getArchived()));
+    for (int i = 0; i < listed.size(); i++) {
+      ConflictEntry.Builder entry = reply.getConflictsBuilder(i);
+      Conflict conflict = listed.get(i);
+      if (request.getPresent()) {
+        store
+            .kept()
+            .present(conflict.losing())
+            .ifPresent(row -> entry.addAllPresent(new ColumnText(charset).values(row)));
+      }
+      if (request.getDependents() && conflict.reason() == Conflict.Reason.DISPLACED) {
+        entry.setDependents(units.get().dependents(conflict));
+      }
+    }
   }
 
   static ConflictArchiveStatus archive(SqliteReplicaStore store) {
@@ -108,8 +128,18 @@ record ConflictsHandler(SqliteReplicaStore store) {
                 "cannot write the row again: there is no conflict %d on this node; each node has its own ids, see `marmot conflicts`"
                     .formatted(id));
     Conflict conflict = store.kept().conflict(id, request.getArchived()).orElseThrow(none);
+    if (request.getUnderWinner() || !request.getSet().isEmpty()) {
+      return restoreUnit(request, conflict);
+    }
     if (request.getSafe()) {
       checkParents(id, conflict);
+    }
+    if (conflict.reason() == Conflict.Reason.DISPLACED
+        && store.kept().collides(conflict.losing())) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot restore conflict %1$d: another row has its UNIQUE value; run `marmot conflicts restore %1$d` with --under-winner or --set COLUMN=VALUE"
+              .formatted(id));
     }
     Optional<RowImage> replaced = store.kept().present(conflict.losing());
     RowImage row =
@@ -121,6 +151,49 @@ record ConflictsHandler(SqliteReplicaStore store) {
         .addAllKey(text.key(row))
         .addAllReplaced(replaced.map(text::values).orElse(List.of()))
         .build();
+  }
+
+  private RestoreConflictReply restoreUnit(RestoreConflictRequest request, Conflict conflict) {
+    String cannot = "cannot restore conflict " + request.getId() + ": ";
+    if (request.getUnderWinner() && !request.getSet().isEmpty()) {
+      throw ClusterFaults.invalid(cannot + "give either --under-winner or --set");
+    }
+    if (conflict.reason() != Conflict.Reason.DISPLACED) {
+      throw ClusterFaults.invalid(
+          cannot
+              + "--under-winner and --set need a DISPLACED entry; see `marmot conflicts --reason DISPLACED`");
+    }
+    try {
+      UnitRestore.Result result = store.kept().putBackUnit(conflict, values(request.getSet()));
+      return RestoreConflictReply.newBuilder()
+          .setTable(result.parent().table())
+          .addAllKey(new ColumnText(store.charset()).key(result.parent()))
+          .setDependents(result.dependents().size())
+          .setDependentsLeft(result.left())
+          .build();
+    } catch (IllegalArgumentException e) {
+      throw new ControlException(Kind.INVALID, cannot + e.getMessage(), e);
+    }
+  }
+
+  /** A value is text, which its column's affinity converts. The quotes of a listing are dropped. */
+  private Map<String, SqliteValue> values(String lines) {
+    Map<String, SqliteValue> values = new LinkedHashMap<>();
+    for (String line : lines.lines().toList()) {
+      String[] sides = line.split("=", 2);
+      if (sides.length < 2) {
+        throw new IllegalArgumentException("--set needs COLUMN=VALUE (got " + line + ")");
+      }
+      String value = sides[1].strip();
+      String text =
+          value.matches("'.*'") ? value.substring(1, value.length() - 1).replace("''", "'") : value;
+      values.put(
+          sides[0].strip(),
+          value.equalsIgnoreCase("NULL")
+              ? SqliteValue.Null.NULL
+              : new SqliteValue.Text(text.getBytes(store.charset())));
+    }
+    return values;
   }
 
   DismissConflictsReply dismiss(DismissConflictsRequest request) {
