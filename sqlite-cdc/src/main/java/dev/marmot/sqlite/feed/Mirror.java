@@ -8,6 +8,7 @@ import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;
@@ -35,6 +36,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.IdentityHashMap;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
   private final Spool spool;
   private final FormerRows former;
+  private final JoinedPositions joined;
   private final Path file;
   private final StoreOptions options;
   private final IdentityHashMap<TableSchema, TableShape> shapes = new IdentityHashMap<>();
@@ -65,6 +68,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     Statements.execute(connection, "PRAGMA main.journal_size_limit=" + WAL_BYTES);
     Spool.create(connection);
     FormerRows.create(connection);
+    this.joined = new JoinedPositions(connection);
     this.file = file;
     this.options = options;
     this.connection = connection;
@@ -125,6 +129,9 @@ public final class Mirror implements FeedStore, AutoCloseable {
             "write the spool of the feed",
             () -> {
               spool.enable(wanted);
+              if (!wanted) {
+                joined.clear();
+              }
               return wanted;
             });
     copy.side().watch(wanted ? this::changed : null);
@@ -190,9 +197,13 @@ public final class Mirror implements FeedStore, AutoCloseable {
       TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after) {
     TableShape shape = shapes.computeIfAbsent(table, TableSchema::shape);
     RowImage old = before == null ? null : RowChange.image(shape, before, image.keyHash());
+    if (after == null) {
+      joined.changed(old == null ? image.keyOnly() : old, image.keyOnly());
+    }
     if (after != null) {
       // Another node may send larger rows than this one reads.
       RowImage now = after.whole() ? RowChange.image(shape, after, image.keyHash()) : image.plain();
+      joined.changed(old == null ? now.keyOnly() : old, now);
       if (old == null) {
         cutter.add(new RowChange('c', now.keyOnly(), now));
       } else if (!old.sameContent(now)) {
@@ -218,11 +229,21 @@ public final class Mirror implements FeedStore, AutoCloseable {
   }
 
   @Override
+  public Optional<UnrepairedRows> unrepaired() {
+    return feeding ? Optional.of(joined) : Optional.empty();
+  }
+
+  @Override
   public void end() {
-    if (feeding && (cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position()))) {
-      cutter.end();
-    }
     try {
+      boolean waited = joined.since().isPresent();
+      joined.end(cutter.position(), cutter.millis());
+      if (joined.since().isPresent()) {
+        cutter.suspend();
+      } else if (feeding
+          && (waited || cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position()))) {
+        cutter.end();
+      }
       if (!keepsFormerRows) {
         former.raiseFloor(cutter.position());
       }

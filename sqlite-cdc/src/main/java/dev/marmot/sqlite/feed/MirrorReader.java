@@ -31,6 +31,11 @@ import java.util.function.Predicate;
 /** Reads the feed from a mirror, without being in its way. Confined to one thread. */
 public final class MirrorReader implements AutoCloseable {
   private static final int BATCH_BYTES = 256 << 10;
+  private static final String PIECES =
+      "SELECT start,piece,%s,%s FROM __marmot__feed WHERE position>?1 AND position<=?2 AND +start>?3 ORDER BY position,start"
+          .formatted(
+              JoinedPositions.around("position", "last"),
+              JoinedPositions.around("position", "millis"));
 
   private final Connection connection;
   private final StoreOptions options;
@@ -77,18 +82,18 @@ public final class MirrorReader implements AutoCloseable {
           }
           List<FeedPiece> pieces = new ArrayList<>();
           long[] bytes = {0};
-          try (Query query =
-              new Query(
-                  connection,
-                  "SELECT start,piece FROM __marmot__feed WHERE position>?1 AND position<=?2"
-                      + " AND +start>?3 ORDER BY position,start")) {
+          try (Query query = new Query(connection, PIECES)) {
             query
                 .bind(1, position)
                 .bind(2, span.newest())
                 .bind(3, inside)
                 .whileTrue(
                     row -> {
-                      FeedPiece piece = parse(row.bytes(1));
+                      FeedPiece piece =
+                          parse(row.bytes(1)).toBuilder()
+                              .setEndPosition(row.number(2))
+                              .setEndMillis(row.number(3))
+                              .build();
                       pieces.add(piece);
                       inside = piece.getLast() ? -1 : row.number(0);
                       position = piece.getLast() ? piece.getPosition() : position;
@@ -115,7 +120,8 @@ public final class MirrorReader implements AutoCloseable {
    * Tells the schema and all rows, as they are at one position, and goes on behind it.
    *
    * @param wanted tables whose rows are read, by name
-   * @return false, and nothing is told, while the mirror is between a schema change and its rows
+   * @return false, and nothing is told, while the mirror is between a schema change and its rows,
+   *     or awaits repairs
    */
   public boolean snapshot(Predicate<String> wanted, Consumer<FeedPiece> pieces) {
     return read(

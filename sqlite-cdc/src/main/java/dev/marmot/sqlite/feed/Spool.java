@@ -79,13 +79,14 @@ final class Spool {
   static SpoolSpan span(Connection connection) throws SQLException {
     return new SpoolSpan(
         Statements.number(connection, "SELECT position FROM __marmot__feed_floor"),
-        Statements.number(connection, "SELECT position FROM __marmot_state"),
+        Statements.number(connection, "SELECT " + JoinedPositions.PUBLISHED),
         Statements.number(
             connection, "SELECT " + END + "-ifnull(min(start),0) FROM __marmot__feed"));
   }
 
   /**
-   * Drops the oldest positions, each whole, until the rest is within both limits. In a transaction.
+   * Drops the oldest transactions, each whole, until the rest is within both limits. In a
+   * transaction.
    */
   void trim(long mostBytes, Duration mostAge) throws SQLException {
     long firstByte = Statements.number(connection, "SELECT " + END) - mostBytes;
@@ -94,8 +95,12 @@ final class Spool {
     try (Query oldest =
         new Query(
             connection,
-            "SELECT start,written,position FROM __marmot__feed NOT INDEXED"
-                + " WHERE position<=(SELECT position FROM __marmot_state) ORDER BY start")) {
+            "SELECT start,written,ifnull("
+                + JoinedPositions.around("position", "last")
+                + ",position) FROM __marmot__feed NOT INDEXED"
+                + " WHERE position<="
+                + JoinedPositions.PUBLISHED
+                + " ORDER BY start")) {
       oldest.whileTrue(
           row -> {
             boolean goes = row.number(0) < firstByte || row.number(1) < firstMillis;
@@ -106,6 +111,7 @@ final class Spool {
           });
     }
     if (floor[0] >= 0) {
+      Statements.execute(connection, "DELETE FROM __marmot__feed_joined WHERE last<=" + floor[0]);
       Statements.execute(connection, "DELETE FROM __marmot__feed WHERE position<=" + floor[0]);
       Statements.execute(connection, "UPDATE __marmot__feed_floor SET position=" + floor[0]);
     }

@@ -10,6 +10,7 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.SpoolSpan;
 import dev.marmot.sqlite.patch.MirrorLink;
@@ -80,6 +81,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
     private volatile long position;
     private volatile int unknownRows;
+    private volatile OptionalLong unrepairedSince = OptionalLong.empty();
 
     /** Null until it has all rows. */
     private @Nullable SpoolSpan span;
@@ -196,9 +198,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       open.mirror.feed(uses.spool().isPresent());
       open.span = trimSpool(open, Long.MAX_VALUE);
     }
+    open.unrepairedSince =
+        open.mirror.unrepaired().map(UnrepairedRows::since).orElse(OptionalLong.empty());
     SpoolSpan span = open.span;
     if (span != null && state.position() >= 0) {
-      view.show(open.file, new SpoolSpan(span.oldest(), state.position(), span.bytes()));
+      long published = open.unrepairedSince.orElse(state.position() + 1) - 1;
+      view.show(open.file, new SpoolSpan(span.oldest(), published, span.bytes()));
     }
   }
 
@@ -371,6 +376,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
                   && apply(open);
         });
     return applied[0];
+  }
+
+  /** The position from which on the feed waits for repairs. */
+  public OptionalLong unrepairedSince() {
+    Following open = following;
+    return open == null ? OptionalLong.empty() : open.unrepairedSince;
   }
 
   /** Empty without a mirror. */

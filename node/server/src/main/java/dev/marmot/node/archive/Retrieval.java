@@ -223,8 +223,9 @@ public final class Retrieval {
       if (arrived || piece.getPosition() <= position) {
         continue;
       }
-      Instant when = Instant.ofEpochMilli(piece.getMillis());
-      if (!point.includes(piece.getPosition(), when)) {
+      boolean joined = piece.getEndPosition() != 0;
+      Instant when = Instant.ofEpochMilli(joined ? piece.getEndMillis() : piece.getMillis());
+      if (!point.includes(joined ? piece.getEndPosition() : piece.getPosition(), when)) {
         arrived = true;
         long next = piece.getPosition(); // no position before this one has further changes
         position = point.position().filter(at -> at < next).orElse(position);

@@ -29,6 +29,7 @@ import java.util.function.BiConsumer;
 
 /** A node's mirror, with the thread on which it follows the order log. Thread-safe. */
 public final class NodeMirror implements MirrorUses, AutoCloseable {
+
   private static final long ROUND_MILLIS = 1_000;
 
   /** What comes within this time shares a transaction. */
@@ -43,8 +44,10 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   private final RaftNode raft;
   private final MirrorKeeper keeper;
   private final Loop loop;
+  private final RepairDeadline deadline = new RepairDeadline();
   private volatile BiConsumer<Fence, Path> onFence = (fence, mirror) -> {};
   private volatile Duration gather = Duration.ZERO;
+
   private long nextRoundNanos = System.nanoTime();
 
   /** Call it before the Raft logs are started, and close it after the replicator. */
@@ -101,6 +104,9 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     if (System.nanoTime() - nextRoundNanos >= 0) {
       nextRoundNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS);
       keeper.maintain(store::sync);
+      deadline
+          .tick(keeper.unrepairedSince(), keeper.position().orElse(-1))
+          .ifPresent(replicator::propose);
       gather = hasReaders() ? Duration.ZERO : UNREAD_GATHER;
     }
     long committed = raft.committed(LogId.ORDER);

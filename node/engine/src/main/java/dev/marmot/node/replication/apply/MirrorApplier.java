@@ -14,6 +14,7 @@ import dev.marmot.sqlite.PreparedMigration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Applies the order log to a mirror, by the rules of the {@link Applier}. No application is in the
@@ -96,10 +97,13 @@ public final class MirrorApplier {
           entry.index(),
           changes.map(ChangeSet::origin).orElse(NOBODY),
           changes.map(ChangeSet::capturedMillis).orElse(0L));
+      Optional<RepairWatch> watch =
+          mirror.unrepaired().map(rows -> new RepairWatch(tx, window, rows, entry));
       batch.apply(entry);
       if (migrated) {
         retryHeld(tx, rules);
       }
+      watch.ifPresent(RepairWatch::finish);
       mirror.end();
     }
     batch.finish();
@@ -108,7 +112,11 @@ public final class MirrorApplier {
   /** The change sets of an entry are of one origin. */
   private static Optional<ChangeSet> newest(Plan.Entry entry) {
     return entry.actions().stream()
-        .flatMap(action -> action.written().stream())
+        .flatMap(
+            action ->
+                action instanceof Plan.Action.Fire fire
+                    ? Stream.of(fire.changes())
+                    : action.written().stream())
         .reduce((older, newer) -> newer);
   }
 

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.FeedStore;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.Mirror;
@@ -28,6 +29,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
@@ -108,6 +111,15 @@ final class FeedCheck {
     return pieces;
   }
 
+  /** Follows the log, and tells where the feed waits then. */
+  OptionalLong unrepairedSince(Path file) {
+    var unused = follow(file, () -> false);
+    try (Mirror mirror = Mirror.open(file, OPTIONS)) {
+      mirror.feed(true);
+      return mirror.unrepaired().orElseThrow().since();
+    }
+  }
+
   /** Whether it came to the end of the log. */
   private boolean live(Path file, BooleanSupplier dies) {
     try (Mirror mirror = Mirror.open(file, OPTIONS)) {
@@ -145,6 +157,11 @@ final class FeedCheck {
         throw new CancellationException();
       }
       mirror.begin(position, origin, millis);
+    }
+
+    @Override
+    public Optional<UnrepairedRows> unrepaired() {
+      return mirror.unrepaired();
     }
 
     @Override

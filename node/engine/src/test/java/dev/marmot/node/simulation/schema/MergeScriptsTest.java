@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.replication.Donation;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.SqliteValue;
@@ -69,6 +70,8 @@ final class MergeScriptsTest {
       for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         if (line.startsWith("== ")) {
           lines = scripts.computeIfAbsent(line.substring(3), name -> new ArrayList<>());
+        } else if (line.startsWith("as ")) {
+          lines.addAll(Objects.requireNonNull(scripts.get(line.substring(3))));
         } else if (!line.isBlank() && !line.startsWith("#")) {
           lines.add(line);
         }
@@ -120,7 +123,7 @@ final class MergeScriptsTest {
       cluster.rest();
       var unused = cluster.converged(TABLES);
       if (script.contains("feed")) {
-        Path restored = cluster.checkFeed(TABLES);
+        Path restored = cluster.checkFeed(TABLES, script.contains("feed waits"));
         try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + restored)) {
           for (String line : script) {
             if (line.startsWith("restored ")) {
@@ -190,6 +193,7 @@ final class MergeScriptsTest {
       case "upgrades" -> lagging.remove(node.id);
       case "declares" -> node.changePolicy(words[2]);
       case "restores" -> node.store().kept().putBack(node.conflicts().get(0).id());
+      case "reunites" -> restoreUnit(node, words[2]);
       case "donates" -> donation = node.donate();
       case "installs" -> {
         try (Donation begun = Objects.requireNonNull(donation)) {
@@ -222,6 +226,26 @@ final class MergeScriptsTest {
       Shop.execute(file, sql);
     }
     applied.get();
+  }
+
+  private static void restoreUnit(MigratingNode node, String how) {
+    Conflict root =
+        node.conflicts().stream()
+            .map(LoggedConflict::conflict)
+            .filter(it -> it.reason() == Conflict.Reason.DISPLACED)
+            .findFirst()
+            .orElseThrow();
+    String[] words = how.split("=| refused: ", -1);
+    Map<String, SqliteValue> values =
+        words[0].equals("winner")
+            ? Map.of()
+            : Map.of(words[0], new SqliteValue.Text(words[1].getBytes(StandardCharsets.UTF_8)));
+    if (how.contains(" refused: ")) {
+      assertThatThrownBy(() -> node.store().kept().putBackUnit(root, values))
+          .hasMessageContaining(words[words.length - 1]);
+    } else {
+      var unused = node.store().kept().putBackUnit(root, values);
+    }
   }
 
   private static void check(Connection file, String question) throws SQLException {

@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 
@@ -166,6 +168,13 @@ final class MergingCluster implements AutoCloseable {
    * @return the restored file
    */
   Path checkFeed(List<String> tables) throws SQLException, IOException {
+    return checkFeed(tables, false);
+  }
+
+  /**
+   * @param waits whether the feed ends in a wait for a repair that never comes
+   */
+  Path checkFeed(List<String> tables, boolean waits) throws SQLException, IOException {
     Path first = place.resolve("first.db");
     try (Connection file = open(first)) {
       Shop.execute(file, schema);
@@ -173,8 +182,19 @@ final class MergingCluster implements AutoCloseable {
     node(1).firstPolicy().saveAsFirst(first);
     Path restored = FeedCheck.snapshotOf(first);
     Path mirror = Files.copy(restored, place.resolve("mirror.db"));
+    OptionalLong waiting = new FeedCheck(place, logs).unrepairedSince(mirror);
+    assertThat(waiting.isPresent()).as("the feed waits").isEqualTo(waits);
+    if (waits) {
+      node(1).releaseFeed(waiting.getAsLong());
+      rest();
+    }
     try (Replay replay = new Replay(restored, TablePatterns.NONE)) {
-      new FeedCheck(place, logs).follow(mirror, () -> false).forEach(replay::apply);
+      for (FeedPiece piece : new FeedCheck(place, logs).follow(mirror, () -> false)) {
+        replay.apply(piece);
+        if (piece.getLast()) {
+          assertNoFurtherOrphan(restored, piece);
+        }
+      }
     }
     for (Path copy : List.of(mirror, restored)) {
       try (Connection file = open(copy)) {
@@ -184,6 +204,15 @@ final class MergingCluster implements AutoCloseable {
       }
     }
     return restored;
+  }
+
+  private void assertNoFurtherOrphan(Path consumer, FeedPiece piece) throws SQLException {
+    String orphans = "SELECT DISTINCT [table], parent FROM pragma_foreign_key_check";
+    try (Connection file = open(consumer)) {
+      assertThat(Shop.read(file, orphans))
+          .as("orphans in the feed at position %d", piece.getPosition())
+          .isSubsetOf(Shop.read(file(1), orphans));
+    }
   }
 
   @Override

@@ -217,6 +217,10 @@ final class MigratingNode implements AutoCloseable {
     life().origin().propose(Fence.newBuilder().setPolicy(next.text()).build());
   }
 
+  void releaseFeed(long since) {
+    life().origin().propose(Fence.newBuilder().setReleaseFeed(since).build());
+  }
+
   void changeSettings(SharedOptions options) {
     String next = ClusterSettings.after(store().settings(), options).text();
     life().origin().propose(Fence.newBuilder().setSettings(next).build());

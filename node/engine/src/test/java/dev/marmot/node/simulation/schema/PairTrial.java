@@ -119,6 +119,7 @@ final class PairTrial {
           pair(plain);
         }
       }
+      fill();
       cluster.checkFeed(TABLES);
     } catch (Exception | AssertionError e) {
       throw new AssertionError(e + "\n" + schema + String.join("\n", trace), e);

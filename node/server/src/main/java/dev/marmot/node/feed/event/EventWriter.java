@@ -113,6 +113,11 @@ public final class EventWriter {
     }
   }
 
+  /** All events of a transaction have its last position. */
+  private static long position(FeedPiece piece) {
+    return piece.getEndPosition() == 0 ? piece.getPosition() : piece.getEndPosition();
+  }
+
   private static boolean isSnapshot(FeedPiece piece) {
     return piece.getOrigin() == 0;
   }
@@ -138,7 +143,7 @@ public final class EventWriter {
   }
 
   private void emit(FeedPiece piece, Kind kind, @Nullable RowImage row, Fields fields) {
-    String id = piece.getPosition() + ":" + count + attempt;
+    String id = position(piece) + ":" + count + attempt;
     String table = row == null ? "" : row.table();
     ByteString.Output out = ByteString.newOutput();
     try (JsonGenerator json = JSON.createGenerator(out)) { // it ends the objects that are open
@@ -160,7 +165,7 @@ public final class EventWriter {
         new ChangeEvent(
             kind,
             id,
-            piece.getPosition(),
+            position(piece),
             source.history(),
             table,
             row == null ? 0 : row.keyHash(),
@@ -188,7 +193,7 @@ public final class EventWriter {
     json.writeObjectFieldStart("source");
     json.writeStringField("name", source.cluster());
     json.writeStringField("history", source.history());
-    json.writeNumberField("position", piece.getPosition());
+    json.writeNumberField("position", position(piece));
     json.writeNumberField("origin", piece.getOrigin());
     json.writeBooleanField("snapshot", isSnapshot(piece));
     if (!table.isEmpty()) {
