@@ -50,6 +50,8 @@ history must be that of a single server. The faults are processes, operations (h
     made.add_argument("--writers", choices=("all", "primary"), default="all", help="of the cluster (%(default)s)")
     made.add_argument("--mixed", action="store_true",
                       help="the simulator's workloads with default options; a plain SQLite file is the oracle")
+    made.add_argument("--postgres", action="store_true",
+                      help="with --mixed: PostgreSQL applies the feed, with the same constraints")
     made.add_argument("--witness", action="store_true", help="with --writers primary: the last node is a witness")
     made.add_argument("--faults", type=lambda text: text.split(","),
                       help="some of those above, with commas (all but power)")
@@ -292,6 +294,8 @@ def main():
     chosen = parse(made)
     if chosen.mixed and (chosen.writers != "all" or chosen.nodes != 3):
         made.error("cannot use --mixed with --writers or --nodes: it has three nodes, and switches their mode itself")
+    if chosen.postgres and not chosen.mixed:
+        made.error("cannot use --postgres without --mixed")
     possible = mixed.GROUPS if chosen.mixed else serial.GROUPS if chosen.writers == "primary" else GROUPS
     chosen.faults = ["processes"] if chosen.short else chosen.faults or possible
     if chosen.writers == "all" and "power" in chosen.faults and not chosen.mixed:

@@ -10,6 +10,8 @@ from collections import Counter
 from typing import Any, Callable, Optional
 
 from ..cluster import Cluster
+from ..feeding.strict import StrictConsumer, install
+from ..measuring.postgres import Postgres
 from ..migrating.single_writer import settle
 from ..node import Node, marmot, wait
 from ..program import Program, ProgramEnded
@@ -106,7 +108,11 @@ class MixedRun:
 
     def __init__(self, chosen: argparse.Namespace, home: str, site: Site) -> None:
         self.chosen = chosen
-        site.build(home, chosen)
+        if chosen.postgres:
+            install()
+        site.build(home, chosen, *["--feed"] * chosen.postgres)
+        self.servers = site.enter_context(Postgres("", count=1)).servers if chosen.postgres else []
+        self.consumers: list[StrictConsumer] = []
         self.cluster = site.enter_context(MixedCluster(home, site.nodes))
         self.tell = self.cluster.applications.tell
         faults = self.faults = Faults(self.cluster, random.Random(chosen.seed), chosen.short)
@@ -136,6 +142,8 @@ class MixedRun:
         cluster.start()
         cluster.nodes[0].tell("policy", "add", "counter", *counters)
         wait(cluster.is_idle, "an idle cluster", LIMIT)
+        self.consumers = [StrictConsumer(server.db, cluster.nodes) for server in self.servers]
+        self.follow_feed()
         rounds = {kind: lambda act=act: self.round(act) for kind, act in self.kinds.items()}
         for _ in self.faults.play(rounds, time.monotonic() + self.chosen.minutes * 60):
             if not self.anomalies:
@@ -169,7 +177,14 @@ class MixedRun:
             if fallbacks(node) > (whole if node.process.pid == process else 0):
                 self.tell("whole", node.number)
         self.anomalies += [Anomaly("oracle", line) for line in self.tell("judge")]
+        self.follow_feed()
         return happened
+
+    def follow_feed(self) -> None:
+        """With --postgres; call while the cluster is idle."""
+        for consumer in self.consumers:
+            consumer.catch_up()
+            self.counts |= consumer.counts
 
     def restart_in_turn(self) -> bool:
         """Restarts each node once the one before it is ready again."""

@@ -45,11 +45,11 @@ class Session:
 
 
 class Postgres:
-    """A context in which three servers run with default durability."""
+    """A context in which the servers run with default durability."""
 
-    def __init__(self, schema: str, synchronous: bool = False) -> None:
+    def __init__(self, schema: str, synchronous: bool = False, count: int = 3) -> None:
         """synchronous: streaming replication whose commits wait for one standby, in place of logical replication."""
-        self.synchronous = synchronous
+        self.synchronous, self.count = synchronous, count
         found = sorted(glob.glob("/usr/lib/postgresql/*/bin/initdb"))
         if not found:
             raise RuntimeError("cannot measure PostgreSQL: it is not installed; run apt-get install postgresql")
@@ -69,7 +69,7 @@ class Postgres:
         try:
             if self.owner:
                 shutil.chown(self.home, "postgres")
-            for number, port in enumerate(free_ports(3), 1):
+            for number, port in enumerate(free_ports(self.count), 1):
                 self._start(number, port)
             if self.synchronous:
                 self._await_a_standby()

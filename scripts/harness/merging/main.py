@@ -8,12 +8,13 @@ from pathlib import Path
 from typing import Callable
 
 from .. import command, network
+from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import bulk, counters, memory, parents, passwords, restarts
+from . import bulk, counters, memory, parents, passwords, restarts, shop
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
-    "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents,
+    "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk, "restarts": restarts.restarts}
 
 
@@ -39,6 +40,8 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   counter    each node adds 1 to one counter {counters.WRITES:,} times
   transfers  between {counters.ACCOUNTS} accounts, which keep their sum
   parents    posts are deleted while others comment on them and tag them; foreign keys hold
+  shop       all find or create the same customers and counters, and move stock to deleted depots; a plain file
+             is the oracle, and PostgreSQL applies the feed
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
@@ -69,6 +72,8 @@ def main() -> None:
             passwords.python()  # installs it while there is a network
         if "bulk" in names:
             bulk.install()
+        if "shop" in names:
+            strict.install()
         network.isolate()
         print(f"{'scenario':<11}{'partitions':>11}{'kills':>7}{'seconds':>9}  result", flush=True)
         if failed := [name for name in names if not check(name, Trial(Path(home, name), chosen))]:

@@ -14,6 +14,10 @@ from .rolling import SCHEMA, expect_newest_format, kill_first_start
 from .stopped import await_newest_format, barrier
 
 Loads = dict[Node, load.Load]
+SHELVES = """
+CREATE TABLE shelf(id TEXT PRIMARY KEY, place UNIQUE); INSERT INTO shelf(id) VALUES(1), (2), (3);
+CREATE TABLE book(id TEXT PRIMARY KEY, shelf TEXT REFERENCES shelf ON DELETE CASCADE);
+"""
 
 
 def _restart(cluster: Cluster, node: Node) -> None:
@@ -22,22 +26,33 @@ def _restart(cluster: Cluster, node: Node) -> None:
     cluster.await_ready()
 
 
-def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> None:
-    """Each node returns with a backlog, in which one commit conflicts."""
+def _violate_constraints(first: Node, later: Node, oracle: Oracle) -> None:
+    """The later node takes a UNIQUE value again, and adds a child to a parent that is gone."""
+    number = later.number
+    oracle.write(first, f"INSERT INTO shelf VALUES('first {number}', {number}); DELETE FROM shelf WHERE id='{number}'")
+    later.create(f"INSERT INTO shelf VALUES('later {number}', {number}); INSERT INTO book VALUES({number}, {number})")
+
+
+def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> list[str]:
+    """Each node returns with a backlog that conflicts. Returns the values that lose."""
+    adds = cluster.nodes[0].status()["clusterFormat"] > 3
     for node in cluster.nodes:
         loads[node].await_commits(20)
         # Format 3 stores no before-images, so an update that is unsent at a stop can overwrite concurrent increments.
-        loads[node].shares_row = False
+        loads[node].shares_row = adds
         loads[node].await_commits(1)
         barrier(node)
         node.stop()
         other = cluster.nodes[node.number % 3]
         other.create(f"UPDATE item SET v='loses {node.number}' WHERE id={node.number}")
+        if adds:
+            _violate_constraints(other, node, oracle)
         other.ask("/api/v1/position", 60)
         oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
         _restart(cluster, node)
         barrier(node)
         loads[node].shares_row = True
+    return sorted(["loses 1", "loses 2", "loses 3"] + ["1", "2", "3"] * 2 * adds)
 
 
 def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
@@ -74,21 +89,22 @@ def _expect_losers(node: Node, wanted: list[str]) -> None:
 def check(home: str, old: str, has_primary: bool) -> None:
     """old: the launcher of a release of format 3 or later."""
     one, _, three = nodes = new_nodes(home, 3, *(["--writers=primary"] if has_primary else []))
-    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA)
+    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA + SHELVES)
     for node in nodes:
         node.launcher = old
-        node.create(SCHEMA + load.SCHEMA)
+        node.create(SCHEMA + load.SCHEMA + SHELVES)
     with Cluster(nodes) as cluster:
         cluster.start()
         await_newest_format(nodes)
         rules = json.loads(one.ask(f"/api/v1/policy/change?add={quote(load.COUNTER)}", 60, "POST"))["rules"]
         barrier(one)
+        losers: list[str] = []
         with contextlib.ExitStack() as running:
             loads = {node: running.enter_context(load.Load(node, has_primary)) for node in nodes}
             if has_primary:
                 _upgrade_primaries(cluster, loads)
             else:
-                _upgrade_writers(cluster, loads, oracle)
+                losers = _upgrade_writers(cluster, loads, oracle)
             expect_newest_format(nodes)
             if not has_primary:
                 _await_large_blocks(loads)
@@ -103,7 +119,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
         barrier(three)
         oracle.check(nodes)
         for node in nodes:
-            _expect_losers(node, [] if has_primary else ["loses 1", "loses 2", "loses 3"])
+            _expect_losers(node, losers)
             expect("its policy", str(json.loads(node.ask("/api/v1/policy"))["rules"]), str(rules))
             expect("its integrity", str(rows(node.db, "pragma_integrity_check")), "[('ok',)]")
         expect("verify", json.dumps(json.loads(one.ask("/api/v1/verify", 60, "POST"))["report"]), '"equal": true')
