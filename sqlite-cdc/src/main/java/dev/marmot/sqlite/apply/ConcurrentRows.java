@@ -4,7 +4,6 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaRow;
@@ -173,9 +172,7 @@ final class ConcurrentRows {
    */
   private void check(ReplicaRow row, Versions versions) {
     Optional<RowImage> invalid =
-        undoing(row)
-            .filter(it -> it.keeps(MergeRule.UNSENT_ROWS_MEET_NEW_CHECKS))
-            .flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
+        undoing(row).flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
     Optional<RowImage> part = invalid.flatMap(local -> validPart(local, versions));
     if (part.isPresent() && store(part.get(), versions.outdated())) {
       logUndone(invalid.orElseThrow(), part.get());
@@ -208,8 +205,7 @@ final class ConcurrentRows {
     if (!deleted && store(filled, versions.outdated())) {
       migration.filled().put(filled.keyHash(), filled);
       repairs.ifPresent(RowRepairs::sendAgain);
-    } else if (side.options().keeps(MergeRule.VIOLATING_RESENDS_YIELD)
-        && repairs.map(it -> it.cancelResend(0)).orElse(false)) {
+    } else if (repairs.map(it -> it.cancelResend(0)).orElse(false)) {
       logIfDifferent(local, authors);
       row.hold(change.origin(), Held.WAITING);
     } else {
@@ -220,12 +216,7 @@ final class ConcurrentRows {
 
   /** Empty if the row's table does not merge. */
   private Optional<MergeTarget> undoing(ReplicaRow row) {
-    return tx.merging()
-        .filter(
-            it ->
-                it.merges(row.image().table())
-                    && it.repairsYield()
-                    && it.keeps(MergeRule.VIOLATING_UPDATES_ARE_UNDONE));
+    return tx.merging().filter(it -> it.merges(row.image().table()) && it.repairsYield());
   }
 
   /** Undoes what the schema refuses of a pending row, and then of pending rows in its way. */
@@ -267,10 +258,7 @@ final class ConcurrentRows {
    */
   private Optional<RowImage> validPart(RowImage local, Versions versions) {
     ReplicaRow row = tx.row(local);
-    MergeTarget target =
-        undoing(row)
-            .filter(it -> it.keeps(MergeRule.VALID_COLUMNS_STAY) && !it.mayInsert(row, true))
-            .orElse(null);
+    MergeTarget target = undoing(row).filter(it -> !it.mayInsert(row, true)).orElse(null);
     Optional<RowImage> ordered = versions.ordered().apply(row).filter(it -> !it.tombstone());
     if (target == null || local.tombstone() || ordered.isEmpty()) {
       return Optional.empty();

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
@@ -173,7 +172,7 @@ public final class MergeState {
   }
 
   void repairAsPrimary() {
-    repairsAsPrimary = images != null && options.keeps(MergeRule.NEW_PRIMARY_REPAIRS);
+    repairsAsPrimary = images != null;
   }
 
   boolean merges(String table) {
@@ -274,9 +273,7 @@ public final class MergeState {
 
   /** The resend or repair in this change log row is cancelled, so its key is no longer pending. */
   void cancelled(long keyHash, long seq) {
-    if (options.keeps(MergeRule.CANCELLED_RESENDS_ARE_FORGOTTEN)) {
-      cancelled.put(keyHash, seq);
-    }
+    cancelled.put(keyHash, seq);
   }
 
   Set<Long> lost() {

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -42,11 +41,9 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
 
   /** A migration has changed a pending row. One that no application wrote must still yield. */
   void sendAgain() {
-    if (in.side().options().keeps(MergeRule.FILLED_RESENDS_YIELD)
-        && in.open()
-            .get(
-                "read the change log",
-                () -> in.side().resends().isOnlyResent(table(), row.key(), 0))) {
+    if (in.open()
+        .get(
+            "read the change log", () -> in.side().resends().isOnlyResent(table(), row.key(), 0))) {
       resend();
     } else {
       send();
@@ -108,7 +105,6 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
   Optional<RowImage> backfilled(RowImage version) {
     return in.side()
         .lastMigration()
-        .filter(migration -> in.side().options().keeps(MergeRule.BACKFILL_IS_NO_UPDATE))
         .flatMap(migration -> migration.backfilled(row.image().keyHash(), version));
   }
 
@@ -153,7 +149,7 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
   /** It waits for the arriving row, as rows that are not pending do, or it would seem deleted. */
   private void overrideViolating(MigrationState migration) {
     RowImage old = migration.violating().get(row.image().keyHash());
-    if (old != null && in.side().options().keeps(MergeRule.VIOLATING_RESENDS_YIELD)) {
+    if (old != null) {
       migration.overridden().add(old.keyHash());
       TableRow.of(in, row.table(), in.side().images().of(old).apply(old)).hold(0, Held.WAITING);
     }

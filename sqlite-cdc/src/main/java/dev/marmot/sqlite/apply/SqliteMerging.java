@@ -258,7 +258,7 @@ final class SqliteMerging implements MergeTarget {
 
   private Optional<RowImage> seenInFile(ReplicaRow row) {
     List<RowImage> kept = shadowed(row);
-    return kept.isEmpty() && isKeptOut(row) && keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS)
+    return kept.isEmpty() && isKeptOut(row)
         ? Optional.of(row.image().keyOnly().content())
         : kept.stream().skip(1).findFirst();
   }
@@ -295,7 +295,7 @@ final class SqliteMerging implements MergeTarget {
     }
     return state
         .renumbering(key.keyHash())
-        .filter(moved -> kept.isEmpty() && keeps(MergeRule.INSTALL_REBASES_RENUMBERED))
+        .filter(moved -> kept.isEmpty())
         .flatMap(
             moved -> afterOwn(key.under(key.key(), moved.from()), kept, maxSeq).map(moved.change()))
         .map(RowImage::content);
@@ -353,10 +353,9 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean isInFlight(ReplicaRow row) {
-    if (keeps(MergeRule.FORGOTTEN_VERSIONS_COUNT)
-        && (hasLostLocalWrites(row)
-            || recall(row, rows -> Optional.of(rows.sendsForgotten(row.image(), covered)))
-                .orElse(false))) {
+    if (hasLostLocalWrites(row)
+        || recall(row, rows -> Optional.of(rows.sendsForgotten(row.image(), covered)))
+            .orElse(false)) {
       return false;
     }
     return recall(row, rows -> rows.onlyVersionAfter(row.image(), covered))
@@ -376,16 +375,15 @@ final class SqliteMerging implements MergeTarget {
   }
 
   private boolean hadOtherKey(ReplicaRow row) {
-    return keeps(MergeRule.CHANGED_KEYS_ARE_INSERTS)
-        && formerKey(row)
-            .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
-            // This transaction may have deleted a row that was only updated here.
-            .filter(
-                former ->
-                    former.stored().isEmpty()
-                        && isUntouched(former)
-                        && former.pending().orElse(Long.MAX_VALUE) < Long.MAX_VALUE)
-            .isPresent();
+    return formerKey(row)
+        .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
+        // This transaction may have deleted a row that was only updated here.
+        .filter(
+            former ->
+                former.stored().isEmpty()
+                    && isUntouched(former)
+                    && former.pending().orElse(Long.MAX_VALUE) < Long.MAX_VALUE)
+        .isPresent();
   }
 
   @Override

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.patch;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -242,7 +241,7 @@ public final class BeforeImages implements AutoCloseable {
     versions.ordered(ownSeq, commit.state().newestSeenOwnSeq());
     noteChanges(commit);
     if (!commit.renumbered().isEmpty()) {
-      versions.follow(commit.renumbered(), options.keeps(MergeRule.VERSIONS_FOLLOW_MOVES));
+      versions.follow(commit.renumbered());
       noteChanges(commit); // it may name a row by either key
     }
     if (commit.invalidates()) {

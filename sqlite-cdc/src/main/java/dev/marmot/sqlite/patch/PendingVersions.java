@@ -127,13 +127,13 @@ final class PendingVersions {
   }
 
   /** A history that cannot follow is forgotten; the next scan finds what the log says of it. */
-  void follow(List<RenumberedRow> rows, boolean keeps) throws SQLException {
+  void follow(List<RenumberedRow> rows) throws SQLException {
     for (RenumberedRow row : rows) {
       KeyHistory history = keys.get(row.from());
       boolean taken = row.from() != row.to() && keys.get(row.to()) != null;
       keys.remove(row.from());
       keys.remove(row.to());
-      if (history != null && !taken && keeps) {
+      if (history != null && !taken) {
         history.follow(row);
         keys.changed(history);
         keys.trim();

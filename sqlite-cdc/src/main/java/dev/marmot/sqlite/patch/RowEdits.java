@@ -100,16 +100,13 @@ public final class RowEdits {
 
   private RowImage describe(RowImage row, KeyHistory history, long afterSeq) throws SQLException {
     boolean resends = history.resendsAfter(afterSeq);
-    if (resends
-        && ((row.tombstone() && !history.isDeleted())
-            || !options.keeps(MergeRule.RESEND_KEEPS_UPDATE))) {
+    if (resends && row.tombstone() && !history.isDeleted()) {
       return row;
     }
     if (row.movable()) {
       return whole(row, true);
     }
-    boolean reinserted =
-        history.reinsertsAfter(afterSeq) && options.keeps(MergeRule.REINSERT_IS_INSERT);
+    boolean reinserted = history.reinsertsAfter(afterSeq);
     List<RowImage> kept =
         row.over() ? shadowed.under(row, history.insertsAfter(afterSeq)) : List.of();
     RowImage before = resends ? null : before(row, history, kept, afterSeq);
@@ -125,16 +122,13 @@ public final class RowEdits {
       return whole.edit().isWhole() ? withIncrements(whole, history, afterSeq) : whole;
     }
     boolean over = row.over() && !kept.get(0).sameContent(kept.get(1));
-    boolean patchOver = over && options.keeps(MergeRule.PATCH_SAYS_OVER);
+
     if (row.tombstone()) {
       return before.tombstone()
-          ? row.edited(Edit.of(Edit.Kind.PATCH), patchOver)
+          ? row.edited(Edit.of(Edit.Kind.PATCH), over)
           : row.edited(Edit.DELETE, over);
     }
-    if (before.tombstone()
-        && row.shape().rowidKey()
-        && history.insertsAfter(afterSeq)
-        && options.keeps(MergeRule.REUSED_ROWIDS_MOVE)) {
+    if (before.tombstone() && row.shape().rowidKey() && history.insertsAfter(afterSeq)) {
       return row.numbered(true, row.ownership()).edited(Edit.INSERT, row.over());
     }
     if (reinserted || before.tombstone()) {
@@ -142,13 +136,13 @@ public final class RowEdits {
     }
     RowImage patch =
         row.edited(
-            history.table().groups(policy, options).diff(before.values(), row.values()), patchOver);
+            history.table().groups(policy, options).diff(before.values(), row.values()), over);
     return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
   }
 
   private RowImage withIncrements(RowImage whole, KeyHistory history, long afterSeq) {
     RowImage before =
-        adding && options.keeps(MergeRule.LOGGED_INCREMENTS_ADD)
+        adding
             ? history.withoutIncrements(
                 whole, afterSeq, versions.inheritedCutUpTo(), policy, options)
             : null;

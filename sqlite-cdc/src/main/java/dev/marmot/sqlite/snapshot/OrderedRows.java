@@ -1,11 +1,9 @@
 package dev.marmot.sqlite.snapshot;
 
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
@@ -31,14 +29,11 @@ final class OrderedRows implements AutoCloseable {
   private final Map<Long, TableFit> fits = new HashMap<>();
 
   /** Call under the lock of the before-images, in the read transaction that is copied. */
-  OrderedRows(BeforeImages images, Connection source, StoreOptions options) throws SQLException {
+  OrderedRows(BeforeImages images, Connection source) throws SQLException {
     mirror = images.mirror();
     position = Bookkeeping.load(source).position();
     schema = SchemaMemory.load(source).map(KnownFile::schema).orElse(FileSchema.EMPTY);
-    rows =
-        images.isActive() && options.keeps(MergeRule.DONOR_KEEPS_BEFORE_IMAGES)
-            ? mirror.reader(position)
-            : null;
+    rows = images.isActive() ? mirror.reader(position) : null;
   }
 
   /** The row or a tombstone; null if it is not known. */

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
@@ -184,7 +183,7 @@ public final class Staging {
             images.locked(
                 () -> {
                   beginOrdered(source);
-                  return new OrderedRows(images, source, options);
+                  return new OrderedRows(images, source);
                 });
         Connection copy = null;
         try {
@@ -286,7 +285,7 @@ public final class Staging {
           new StagedStore(copy, side, hooks, options, state),
           leftOut,
           resent.build().toArray(),
-          !HeldRows.anyContested(copy) && options.keeps(MergeRule.SNAPSHOTS_AWAIT_REPAIRS));
+          !HeldRows.anyContested(copy));
     }
   }
 

@@ -118,7 +118,7 @@ final class SchemaAdoption {
     boolean uncertain =
         table.rows() == Rows.UNCERTAIN && options.keeps(SchemaRule.UNCERTAIN_ROWS_ARE_SENT);
     // The application's writes travel as what they are. The comparison finds what they then miss.
-    boolean spared = unknown && merging && options.keeps(MergeRule.WRITTEN_ROWS_ARE_NOT_RESENT);
+    boolean spared = unknown && merging;
     LoggedKeys written = new LoggedKeys(table.table(), file.formerSeq());
     String resend =
         HookSql.logAllKeys(table.table()) + " WHERE " + (spared ? written.without() : "1");
@@ -131,7 +131,7 @@ final class SchemaAdoption {
       resendUnfilled(resend, table, known);
     }
     // Otherwise a version on its way would replace what was written while there were no triggers.
-    boolean outdated = table.rebuilt() && options.keeps(MergeRule.REBUILDS_OUTDATE_SENT_ROWS);
+    boolean outdated = table.rebuilt();
     // An earlier process may have sent any of them.
     long sent = unknown || !file.watched() ? file.newestSeq() : captured;
     if (unknown ? !spared || outdated : table.rows() != Rows.LOGGED && sent > file.formerSeq()) {
@@ -151,10 +151,7 @@ final class SchemaAdoption {
     MigratedTable now = Objects.requireNonNull(file.schema().tables().get(table.id()));
     return !table.rebuilt()
         && (before.equals(now)
-            ? options.keeps(MergeRule.UNALTERED_ROWS_ARE_NOT_RESENT)
-            : now.differsOnlyInColumns(before)
-                && now.columns().containsAll(before.columns())
-                && options.keeps(MergeRule.FILLED_ROWS_ARE_NOT_RESENT));
+            || (now.differsOnlyInColumns(before) && now.columns().containsAll(before.columns())));
   }
 
   /** A new column may be a renamed one, whose values the other nodes replace with the fill. */

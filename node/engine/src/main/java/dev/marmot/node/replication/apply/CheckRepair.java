@@ -8,7 +8,6 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
@@ -61,8 +60,7 @@ final class CheckRepair {
         && one.key().local() == null
         && one.effect() != Effect.DROPPED
         && target.merges(result.table())
-        && isInvalid(result)
-        && target.keeps(MergeRule.NEW_CHECKS_HOLD)) {
+        && isInvalid(result)) {
       int writer = applying.own() ? one.key().race().writer() : changes.origin();
       validVersion(row).ifPresent(it -> violations.add(new Violation(result.plain(), it, writer)));
     }
@@ -158,10 +156,7 @@ final class CheckRepair {
     ChangeSet changes = applying.changes();
     ColumnGroups groups = target.groups(row).orElseThrow();
     RowImage kept = groups.revert(taken, merged, groups.counters());
-    if (applying.own()
-        || kept.sameContent(merged)
-        || !(predatesIndex(row) || isAltered(row))
-        || !target.keeps(MergeRule.PENDING_ROWS_UNDO_REFUSED_VALUES)) {
+    if (applying.own() || kept.sameContent(merged) || !(predatesIndex(row) || isAltered(row))) {
       return false;
     }
     if (target.isRepair(row)) {

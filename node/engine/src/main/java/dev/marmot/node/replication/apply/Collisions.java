@@ -9,7 +9,6 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -116,10 +115,7 @@ final class Collisions {
     if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated && claims) {
       row.hiddenColliders().forEach(hidden -> displaceHidden(hidden, row.image()));
       tx.merging()
-          .filter(
-              target ->
-                  (!own || window.hasUnseen(changes))
-                      && target.keeps(MergeRule.BEFORE_IMAGES_ARE_DISPLACED))
+          .filter(target -> !own || window.hasUnseen(changes))
           .ifPresent(
               target ->
                   target
@@ -174,9 +170,7 @@ final class Collisions {
   }
 
   private boolean losesToDeferred(Step step, UniqueRepair undo) {
-    if (step.pending()
-        || undo.waits(step.row())
-        || !tx.merging().orElseThrow().keeps(MergeRule.DEFERRED_CLAIMS_COUNT)) {
+    if (step.pending() || undo.waits(step.row())) {
       return false;
     }
     Optional<RowImage> first =
@@ -194,10 +188,7 @@ final class Collisions {
    */
   private boolean cameFirst(ReplicaRow pending, ReplicaRow row, MergeTarget target) {
     boolean meetsRepair =
-        target.isRepair(pending)
-            && !own
-            && claim(row).filter(RowImage::isRepair).isPresent()
-            && target.keeps(MergeRule.FIRST_REPAIR_WINS);
+        target.isRepair(pending) && !own && claim(row).filter(RowImage::isRepair).isPresent();
     return (target.isRepair(pending) && !meetsRepair)
         || Stream.concat(row.hiddenColliders().stream(), target.rememberedColliders(row).stream())
             .anyMatch(ordered -> ordered.keyHash() == pending.image().keyHash());

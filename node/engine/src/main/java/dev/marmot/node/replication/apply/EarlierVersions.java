@@ -1,7 +1,6 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
@@ -96,9 +95,7 @@ final class EarlierVersions {
   Stream<RowImage> all(RowImage row) {
     List<RowImage> versions =
         new ArrayList<>(Stream.concat(replaced(row), beforePending(row)).toList());
-    if (target.keeps(MergeRule.MOVES_ARE_REMEMBERED)) {
-      window.moves().before(row, cause.base(), cause.file()).ifPresent(versions::add);
-    }
+    window.moves().before(row, cause.base(), cause.file()).ifPresent(versions::add);
     if (window.insertedAt(row.keyHash(), cause.base(), cause.origin(), cause.file()) >= 0) {
       versions.add(row.keyOnly());
     }

@@ -120,9 +120,7 @@ final class ForeignKeyRepair {
 
   /** Call before another node's update gives the row other UNIQUE values. */
   void changing(ReplicaRow row) {
-    if (enabled
-        && checks.isReferencedByValue(row.image())
-        && target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_VALUES)) {
+    if (enabled && checks.isReferencedByValue(row.image())) {
       row.stored().ifPresent(removed::add);
     }
   }
@@ -132,8 +130,7 @@ final class ForeignKeyRepair {
     RowImage image = row.image();
     if (enabled
         && checks.isReferenced(image)
-        && window.insertedAt(image.keyHash(), cause.base(), cause.origin(), cause.file()) < 0
-        && target.keeps(MergeRule.REUSED_KEYS_ARE_DELETES)) {
+        && window.insertedAt(image.keyHash(), cause.base(), cause.origin(), cause.file()) < 0) {
       Optional<RowImage> deleted = row.stored().filter(it -> !it.sameContent(image));
       deleted.ifPresent(removed::add);
       deleted.ifPresent(it -> reused.add(it.keyHash()));
@@ -142,7 +139,7 @@ final class ForeignKeyRepair {
 
   /** The change set inserts the row, or changes one of its references. */
   void attached(RowImage sent) {
-    if (watches(sent) && target.keeps(MergeRule.REUSED_KEYS_KEEP_NEW_CHILDREN)) {
+    if (watches(sent)) {
       attached.put(sent.keyHash(), sent);
     }
   }
@@ -162,9 +159,7 @@ final class ForeignKeyRepair {
   /** Whether this node has deleted the ordered row, and has put another one under its key. */
   private boolean isReusedHere(RowImage parent) {
     ReplicaRow row = tx.row(parent);
-    if (row.pending().isEmpty()
-        || !target.reinserts(row)
-        || !target.keeps(MergeRule.PENDING_REUSE_COUNTS)) {
+    if (row.pending().isEmpty() || !target.reinserts(row)) {
       return false;
     }
     Optional<RowImage> seen = target.seen(row);
@@ -212,7 +207,7 @@ final class ForeignKeyRepair {
 
   /** The ordered row replaces a repair. This node may have deleted its parent or seen that done. */
   void yieldedTo(RowImage row) {
-    if (checks.any() && target.keeps(MergeRule.YIELDED_REPAIRS_ARE_CHECKED)) {
+    if (checks.any()) {
       unchecked.add(row);
     }
   }
@@ -233,7 +228,7 @@ final class ForeignKeyRepair {
    * @param since a delete that was ordered before this position has met the row
    */
   void storedLate(RowImage row, long since) {
-    if (!watches(row) || !target.keeps(MergeRule.DEFERRED_CHILDREN_ARE_CHECKED)) {
+    if (!watches(row)) {
       return;
     }
     Optional<RowImage> stored = tx.row(row.keyOnly()).stored();
@@ -292,8 +287,7 @@ final class ForeignKeyRepair {
   }
 
   private boolean isPending(RowImage row) {
-    return !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT)
-        || (!cause.own() && tx.row(row).pending().isPresent());
+    return !cause.own() && tx.row(row).pending().isPresent();
   }
 
   private boolean isUnseen(RowImage row) {
@@ -375,7 +369,7 @@ final class ForeignKeyRepair {
                     Optional.of(child.keyOnly())
                         .filter(it -> duplicate || isNewerThan(it, orphan.parent())))
             .or(() -> Optional.of(child).filter(it -> alone));
-    if (before.isEmpty() && target.keeps(MergeRule.UNCHANGED_REFERENCES_STAY)) {
+    if (before.isEmpty()) {
       // Either no write has changed the reference, or only other nodes know what it was.
       if (contested.contains(orphan.parent().keyHash()) && displaced.isPresent()) {
         var unused = log(orphan, child);
@@ -429,10 +423,7 @@ final class ForeignKeyRepair {
 
   /** False if no row takes over the children of the displaced parent. */
   private boolean followSurvivor(Orphan orphan, RowImage child, Conflict displaced) {
-    Optional<RowImage> survivor =
-        displaced
-            .now()
-            .filter(it -> orphan.toPrimaryKey() && target.keeps(MergeRule.FOLLOW_SURVIVOR));
+    Optional<RowImage> survivor = displaced.now().filter(it -> orphan.toPrimaryKey());
     for (int i = 0; i < MOST_SURVIVORS && survivor.isPresent(); i++) {
       ReplicaRow there = tx.row(survivor.get());
       if (there.stored().isPresent() || there.parked().isPresent()) {
@@ -533,7 +524,7 @@ final class ForeignKeyRepair {
 
   /** The key that the parent has now, if the child is to follow it. */
   private Optional<List<SqliteValue>> newKey(Orphan orphan) {
-    if (!orphan.cascadesUpdates() || !target.keeps(MergeRule.CHILDREN_FOLLOW_NEW_KEYS)) {
+    if (!orphan.cascadesUpdates()) {
       return Optional.empty();
     }
     if (!orphan.toPrimaryKey()) {
@@ -555,13 +546,7 @@ final class ForeignKeyRepair {
     Optional<RecentMoves.Move> move =
         window.moves().keyChange(gone).filter(it -> it.position() > cause.base());
     if (pending.isPresent() || move.isEmpty()) {
-      return pending
-          .map(key -> tx.under(gone, key))
-          .or(
-              () ->
-                  target.keeps(MergeRule.KEY_CHANGES_ARE_STORED)
-                      ? storedKeys.successor(gone)
-                      : Optional.empty());
+      return pending.map(key -> tx.under(gone, key)).or(() -> storedKeys.successor(gone));
     }
     RowImage now = tx.under(gone, move.get().outline().edit().newKey());
     boolean reused =
@@ -627,9 +612,7 @@ final class ForeignKeyRepair {
         child,
         loser,
         writer(orphan.parent()) == loser ? 0 : writer(orphan.parent()),
-        target.keeps(MergeRule.ORPHANS_ARE_LOGGED_ONCE)
-            ? Math.min(parentAt, writtenAt(child))
-            : cause.position(),
+        Math.min(parentAt, writtenAt(child)),
         Reason.ORPHANED);
   }
 
@@ -652,9 +635,7 @@ final class ForeignKeyRepair {
    * The row has lost these UNIQUE values, and the children that its writer gave them go with it.
    */
   void undone(RowImage lost) {
-    if (!checks.any()
-        || !checks.isReferencedByValue(lost)
-        || !target.keeps(MergeRule.CHILDREN_FOLLOW_UNDO)) {
+    if (!checks.any() || !checks.isReferencedByValue(lost)) {
       return;
     }
     for (Orphan orphan : checks.childrenOf(List.of(lost), parent -> true)) {

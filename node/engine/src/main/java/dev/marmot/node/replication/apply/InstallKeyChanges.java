@@ -3,7 +3,6 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -45,8 +44,7 @@ final class InstallKeyChanges {
     if (first != null
         && first.sort() == WriterEntry.Sort.DELETED
         && target.repairsYield()
-        && !target.isRepair(row)
-        && target.keeps(MergeRule.INSTALL_DECIDES_KEY_CHANGES)) {
+        && !target.isRepair(row)) {
       departures.add(new Departure(row.image(), first, target.newKey(row).orElse(List.of())));
     }
   }

@@ -8,7 +8,6 @@ import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.InstallTransaction.Since;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
@@ -80,9 +79,7 @@ final class InstallMerging {
 
   /** Call first, unless the rows of this file are in doubt. */
   void keepUnseenWrites() {
-    if (writers.start() <= cause.base() + 1
-        && target.repairsYield()
-        && target.keeps(MergeRule.INSTALL_KEEPS_UNSEEN_WRITES)) {
+    if (writers.start() <= cause.base() + 1 && target.repairsYield()) {
       Supplier<Map<Long, Since>> writes =
           Suppliers.memoize(() -> writers.writesAfter(cause.base()));
       install.keepUnseenWrites(
@@ -96,7 +93,7 @@ final class InstallMerging {
    */
   void beforeSettling() {
     ForeignKeyChecks checks = target.foreignKeys();
-    if (checks.any() && target.keeps(MergeRule.INSTALL_CHECKS_ORDERED_DELETES)) {
+    if (checks.any()) {
       install.forEachPending(key -> noteParent(install.local(key)));
     }
   }
@@ -118,15 +115,12 @@ final class InstallMerging {
       return;
     }
     ReplicaRow row = tx.row(install.local(key));
-    Optional<RowImage> seen =
-        target.keeps(MergeRule.INSTALL_REBASES)
-            ? target.seenAfter(row, own.maxSeq())
-            : Optional.empty();
+    Optional<RowImage> seen = target.seenAfter(row, own.maxSeq());
     target.ownApplied(own.maxSeq(), own.newest().seq());
     RowState.Local local = RowState.Local.of(target, row, seen);
     boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {
-      if (target.mayHaveUnseenWrites(row) && target.keeps(MergeRule.INSTALL_LOGS_UNSEEN_UPDATES)) {
+      if (target.mayHaveUnseenWrites(row)) {
         row.stored().ifPresent(overridden::add);
       }
       return;
@@ -164,7 +158,7 @@ final class InstallMerging {
   void before() {
     // A displaced row stays here while it is pending, and may have got children meanwhile.
     target.shadowedTombstones().forEach(this::noteParent);
-    if (target.foreignKeys().any() && target.keeps(MergeRule.INSTALL_UNDOES_MOVES)) {
+    if (target.foreignKeys().any()) {
       StoredKeyChanges changed = new StoredKeyChanges(writers, target.foreignKeys(), cause.base());
       parents.forEachPage(
           PAGE_ROWS,
@@ -187,7 +181,7 @@ final class InstallMerging {
    */
   private List<Orphan> orphans() {
     ForeignKeyChecks checks = target.foreignKeys();
-    if (!checks.any() || !target.keeps(MergeRule.INSTALL_REPAIRS)) {
+    if (!checks.any()) {
       return List.of();
     }
     List<Orphan> found = new ArrayList<>();

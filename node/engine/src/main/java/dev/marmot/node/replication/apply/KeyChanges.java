@@ -8,7 +8,6 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -91,15 +90,11 @@ final class KeyChanges {
         && one.key().local() != null
         && row.stored().isEmpty()) {
       notePending(row, one.key().local());
-    } else if (!sent.edit().newKey().isEmpty()
-        && row.hasUniqueIndexes()
-        && target.keeps(MergeRule.CHANGED_KEYS_KEEP_THEIR_PAST)) {
+    } else if (!sent.edit().newKey().isEmpty() && row.hasUniqueIndexes()) {
       (row.pending().isPresent() ? target.ordered(row) : row.stored())
           .filter(it -> !it.tombstone())
           .ifPresent(it -> unique.rekeyed(tx.under(it, sent.edit().newKey())));
-    } else if (!sent.tombstone()
-        && !one.losses().isEmpty()
-        && target.keeps(MergeRule.LOST_KEYS_RETURN)) {
+    } else if (!sent.tombstone() && !one.losses().isEmpty()) {
       Conflict entry = one.losses().get(0);
       Optional<RowImage> former =
           one.effect() == Effect.DROPPED
@@ -166,8 +161,7 @@ final class KeyChanges {
   private void decide(
       RowImage first, int origin, long position, List<SqliteValue> laterKey, int later) {
     List<SqliteValue> firstKey = first.edit().newKey();
-    if (firstKey.isEmpty() != laterKey.isEmpty()
-        && target.keeps(MergeRule.LOST_DELETES_ARE_LOGGED)) {
+    if (firstKey.isEmpty() != laterKey.isEmpty()) {
       boolean lost = laterKey.isEmpty();
       tx.conflict(
           new Conflict(
@@ -176,10 +170,7 @@ final class KeyChanges {
               lost ? origin : later,
               position,
               Reason.DELETED));
-    } else if (!firstKey.isEmpty()
-        && !laterKey.isEmpty()
-        && !firstKey.equals(laterKey)
-        && target.keeps(MergeRule.FIRST_KEY_CHANGE_WINS)) {
+    } else if (!firstKey.isEmpty() && !laterKey.isEmpty() && !firstKey.equals(laterKey)) {
       doubled.put(
           tx.under(first.keyOnly(), laterKey),
           new FirstKey(tx.under(first.keyOnly(), firstKey), position));

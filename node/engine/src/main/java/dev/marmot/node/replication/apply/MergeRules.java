@@ -7,7 +7,6 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -70,8 +69,7 @@ final class MergeRules {
             cause,
             window.hasUnseen(changes)
                 || (applying.own() && changes.rows().stream().anyMatch(RowImage::over))
-                || target.hasPendingKeys()
-                || !target.keeps(MergeRule.REPAIR_ONLY_CONCURRENT));
+                || target.hasPendingKeys());
     this.unique = new UniqueRepair(applying, window, repairs, earlier, repair);
     this.checks = new CheckRepair(applying, repairs, repair);
     this.rebase = new PendingRebase(tx, target, self, repair, checks);
@@ -112,8 +110,7 @@ final class MergeRules {
   /** Call for each row before any is written. */
   void resolved(ReplicaRow row, Resolution one) {
     RowImage sent = one.sent();
-    if (sent.edit().kind() == Edit.Kind.NONE
-        && !(target.merges(sent.table()) && target.keeps(MergeRule.REPAIR_UNEDITED))) {
+    if (sent.edit().kind() == Edit.Kind.NONE && !target.merges(sent.table())) {
       return;
     }
     keys.note(row, one);
@@ -142,10 +139,7 @@ final class MergeRules {
       unique.arrives(row, result);
     }
     if (result == null) {
-      if (!applying.own()
-          && !sent.edit().former().isEmpty()
-          && !target.isCopy()
-          && target.keeps(MergeRule.UNMERGED_PATCHES_ARE_LOGGED)) {
+      if (!applying.own() && !sent.edit().former().isEmpty() && !target.isCopy()) {
         window.unmerged().add(sent, window.positionOf(sent), applying.position());
       }
       orderedIsUnknown(row);
@@ -163,8 +157,7 @@ final class MergeRules {
         && local.seen() != null
         && !applying.own()
         && repair.watches(sent)
-        && target.seen(row).isEmpty()
-        && target.keeps(MergeRule.TAUGHT_MOVES_ARE_CHECKED)) {
+        && target.seen(row).isEmpty()) {
       taught.add(sent);
     }
     if (sent.reusesKey() && !applying.own() && (local == null || !local.inserts())) {
@@ -195,9 +188,7 @@ final class MergeRules {
     if (moves || sent.edit().kind() == Edit.Kind.INSERT) {
       repair.attached(sent);
     }
-    if (sent.edit().isWhole()
-        && !moved.isEmpty()
-        && target.keeps(MergeRule.WHOLE_MOVES_ARE_CHECKED)) {
+    if (sent.edit().isWhole() && !moved.isEmpty()) {
       moves = row.stored().filter(it -> differ(it, sent, moved)).isPresent();
       if (moves) {
         repair.movedWhole(sent);
@@ -267,7 +258,7 @@ final class MergeRules {
     }
     row.unhide();
     row.skip();
-    if (applying.own() && target.keeps(MergeRule.UNKNOWN_GOES_WHOLE)) {
+    if (applying.own()) {
       target.send(row);
     }
   }
@@ -277,11 +268,7 @@ final class MergeRules {
    */
   List<ReplicaRow> unknownClaims() {
     return resolved.stream()
-        .filter(
-            one ->
-                one.effect() == Effect.UNKNOWN
-                    && (one.sent().edit().claims()
-                        || !target.keeps(MergeRule.ONLY_CLAIMS_DISPLACE)))
+        .filter(one -> one.effect() == Effect.UNKNOWN && one.sent().edit().claims())
         .map(one -> tx.row(one.sent()))
         .toList();
   }

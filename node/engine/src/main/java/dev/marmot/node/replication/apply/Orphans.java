@@ -5,7 +5,6 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ForeignKeyChecks;
 import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
@@ -97,8 +96,7 @@ final class Orphans {
     RowImage image = row.image();
     long seenUpTo = image.over() ? -1 : changes.base();
     if ((!image.over() && !window.hasUnseen(changes))
-        || window.insertedAt(image.keyHash(), seenUpTo, changes.origin(), changes.file()) < 0
-        || !merging.orElseThrow().keeps(MergeRule.PASSED_CHILDREN_ARE_LOGGED)) {
+        || window.insertedAt(image.keyHash(), seenUpTo, changes.origin(), changes.file()) < 0) {
       return;
     }
     ForeignKeyChecks checks = merging.orElseThrow().foreignKeys();
@@ -127,7 +125,6 @@ final class Orphans {
     return row.pending().isPresent()
         && merging
             .filter(target -> target.merges(row.image().table()))
-            .filter(target -> target.keeps(MergeRule.INSERT_IN_FLIGHT))
             .filter(target -> RowState.Local.of(target, row, target.seen(row)).inserts())
             .isPresent();
   }
@@ -150,8 +147,7 @@ final class Orphans {
   /** Whether the child was inserted with the earlier parent, or after it. */
   private boolean isNew(ReplicaRow child, ReplicaRow parent, MergeTarget target) {
     return window.insertedInOrder(parent.image(), child.image())
-        || (child.pending().isPresent() && target.inserts(child, false))
-        || !target.keeps(MergeRule.OLD_CHILDREN_STAY);
+        || (child.pending().isPresent() && target.inserts(child, false));
   }
 
   private void remove(ReplicaRow child, boolean isNew) {

@@ -9,7 +9,6 @@ import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry.Sort;
@@ -43,8 +42,7 @@ record PendingRebase(
         && !row.image().tombstone()
         && target.isRepair(row)
         && hasOrderedRow(row)
-        && isObstructed(row)
-        && target.keeps(MergeRule.YIELDED_REPAIRS_HIDE_NO_CLAIM)) {
+        && isObstructed(row)) {
       withdraw(row);
     }
   }
@@ -109,16 +107,12 @@ record PendingRebase(
    * @param row with the image of that write
    */
   void afterForeign(ReplicaRow row, Local local, Sort sort, int writer, long position) {
-    if (!target.keeps(MergeRule.ORDERED_IS_DURABLE)) {
-      row.unhide();
-    }
     RowImage sent = row.image();
     RowImage seen = local.seen();
     boolean replaces = sort == Sort.INSERTED || sort == Sort.DELETED;
     if (sort == Sort.OTHER) {
       // It may be a new row, so the local one will replace it. An absent one stays no delete.
-      if ((seen != null && seen.tombstone())
-          || (row.stored().isPresent() && target.keeps(MergeRule.UNEDITED_REPLACES))) {
+      if ((seen != null && seen.tombstone()) || row.stored().isPresent()) {
         target.keepSeen(row, sent.keyOnly());
       }
     } else if (replaces && !local.inserts()) {
@@ -127,10 +121,7 @@ record PendingRebase(
       target.keepSeen(row, sent.keyOnly()); // so it neither patches nor deletes another row
     } else if (seen != null) {
       keep(row, row.backfilled(seen), local.inserts());
-    } else if (sent.edit().isPatch()
-        && !sent.tombstone()
-        && !local.inserts()
-        && target.keeps(MergeRule.MERGE_BY_VALUE)) {
+    } else if (sent.edit().isPatch() && !sent.tombstone() && !local.inserts()) {
       // Without a before-image, groups that still have the former values count as unchanged.
       var unused = rebase(row, RowPatches.before(sent), sent);
     }
@@ -139,8 +130,7 @@ record PendingRebase(
   /** Stores what the local row is based on, after that has taken in the ordered row. */
   private void keep(ReplicaRow row, @Nullable RowImage seen, boolean inserts) {
     if (seen != null) {
-      Optional<RowImage> ordered =
-          inserts || !target.keeps(MergeRule.REBASE) ? Optional.empty() : row.hidden();
+      Optional<RowImage> ordered = inserts ? Optional.empty() : row.hidden();
       target.keepSeen(row, ordered.map(it -> rebase(row, seen, tx.row(it).image())).orElse(seen));
     }
   }
@@ -149,7 +139,7 @@ record PendingRebase(
   private RowImage rebase(ReplicaRow row, RowImage seen, RowImage ordered) {
     Optional<RowImage> local = row.stored().filter(it -> fits(it, seen) && fits(it, ordered));
     Optional<ColumnGroups> groups = local.flatMap(it -> target.groups(row));
-    if (groups.isEmpty() || (target.keeps(MergeRule.WHOLE_IN_FLIGHT) && !target.beginRebase(row))) {
+    if (groups.isEmpty() || !target.beginRebase(row)) {
       return seen;
     }
     if (isOutdatedRepair(row, groups.get(), seen, local.get(), ordered)) {
@@ -164,7 +154,7 @@ record PendingRebase(
     }
     RowImage merged = local.get().with(rebased.row());
     RowImage taken =
-        target.violatesCheck(tx.row(local.get())) || !target.keeps(MergeRule.REBASE_CHECKS)
+        target.violatesCheck(tx.row(local.get()))
             ? merged
             : groups.get().validPart(merged, local.get(), it -> isRefused(tx.row(it)));
     if (!write(taken, local.get())) {
@@ -188,8 +178,7 @@ record PendingRebase(
     return target.isRepair(row)
         && !target.violatesCheck(tx.row(ordered))
         && !RowPatches.isBasedOn(
-            local.edited(groups.diff(seen.values(), local.values()), false), ordered)
-        && target.keeps(MergeRule.PENDING_REPAIRS_YIELD);
+            local.edited(groups.diff(seen.values(), local.values()), false), ordered);
   }
 
   /**
@@ -198,7 +187,7 @@ record PendingRebase(
    */
   private boolean defer(RowImage ordered) {
     ReplicaRow row = tx.row(ordered);
-    if (!target.keeps(MergeRule.OUTDATED_REPAIRS_ARE_WITHDRAWN) || !isFirstClaim(row)) {
+    if (!isFirstClaim(row)) {
       return false;
     }
     withdraw(row);
@@ -254,7 +243,7 @@ record PendingRebase(
         stored
             .filter(it -> it.values().isEmpty() && !row.image().shape().columns().isEmpty())
             .isPresent();
-    if (tooLarge || !target.keeps(MergeRule.END_LOST_UPDATES)) {
+    if (tooLarge) {
       return; // it is sent whole
     }
     if (stored.isPresent()) {
@@ -271,10 +260,7 @@ record PendingRebase(
 
   private void logLost(ReplicaRow row, RowImage stored, Local local, int winner, long position) {
     RowImage seen = local.seen();
-    if (!target.keeps(MergeRule.LOG_LOST_UPDATES)
-        || local.isOrdered()
-        || (target.isRepair(row) && target.keeps(MergeRule.LOST_REPAIRS_ARE_NO_LOSS))
-        || stored.sameContent(row.image())) {
+    if (local.isOrdered() || target.isRepair(row) || stored.sameContent(row.image())) {
       return;
     }
     Optional<Edit> changed =

@@ -3,7 +3,6 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ColumnGroups;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
@@ -84,7 +83,7 @@ record Repairs(ApplyTransaction tx, MergeTarget target, boolean yields) {
       row.skip();
       target.keepSeen(row, ordered);
     }
-    if (yields && target.keeps(MergeRule.REPAIRS_YIELD)) {
+    if (yields) {
       target.sendRepair(row);
     } else {
       target.send(row);

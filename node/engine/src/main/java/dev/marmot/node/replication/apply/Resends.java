@@ -4,7 +4,6 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -59,8 +58,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
         || Resolver.isDropped(sent, race)
         || row.pending().isPresent()
         || row.stored().isPresent()
-        || !target.isUntouched(row)
-        || !target.keeps(MergeRule.UNSEEN_DELETES_WIN)) {
+        || !target.isUntouched(row)) {
       return row;
     }
     target.send(row);
@@ -126,6 +124,6 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
     return tx.hasOneWriter()
         && row.pending().isPresent()
         && row.stored().isEmpty()
-        && tx.merging().filter(it -> it.keeps(MergeRule.KEPT_DELETES_COUNT)).isPresent();
+        && tx.merging().isPresent();
   }
 }

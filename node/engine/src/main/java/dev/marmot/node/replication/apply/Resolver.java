@@ -137,7 +137,7 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
       return !ordered.tombstone() && RowPatches.isBasedOn(patch, ordered) ? patch : null;
     }
     if (ordered.tombstone()) {
-      boolean restores = patch.edit().claims() && keeps.test(MergeRule.CLAIM_RESTORES);
+      boolean restores = patch.edit().claims();
       if (!restores && !patch.edit().former().isEmpty()) {
         Reason reason = patch.edit().kind() == Edit.Kind.PATCH ? Reason.DELETED : Reason.DISPLACED;
         losses.add(new Conflict(patch.edited(patch.edit(), false), origin, 0, position, reason));

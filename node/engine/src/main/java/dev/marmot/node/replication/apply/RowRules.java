@@ -13,7 +13,6 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -158,9 +157,7 @@ public final class RowRules {
 
   private boolean isDeleted(RowImage row) {
     WriterEntry last = window.lastWriter(row.keyHash());
-    return last != null
-        && last.sort() == WriterEntry.Sort.DELETED
-        && tx.merging().filter(it -> it.keeps(MergeRule.RESENT_DELETES_STAY)).isPresent();
+    return last != null && last.sort() == WriterEntry.Sort.DELETED;
   }
 
   /**
@@ -273,10 +270,7 @@ public final class RowRules {
         if (own || effect != Effect.DROPPED) {
           boolean claims =
               effect == Effect.AS_SENT || (effect == Effect.MERGED && image.edit().claims());
-          if (claims
-              && own
-              && one.hasYielded()
-              && tx.merging().orElseThrow().keeps(MergeRule.YIELDED_REPAIRS_CLAIM_NOTHING)) {
+          if (claims && own && one.hasYielded()) {
             claims = !collisions.isClaimedByApplication(tx.row(result));
           }
           steps.add(step(effect == Effect.AS_SENT ? row : tx.row(result), claims));
@@ -303,7 +297,6 @@ public final class RowRules {
       if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
         tx.conflict(entry);
       } else if (replacer == null
-          || !target.keeps(MergeRule.DROPPED_IS_LOGGED_ONCE)
           || !target.logUnlessTaken(
               new Conflict(
                   entry.losing(),

@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -45,7 +44,7 @@ record RowState(Race race, @Nullable RowImage ordered, @Nullable Local local) {
       // Without a before-image the ordered row may be an estimate, which has the local values.
       boolean isOrdered =
           row.image().edit().replaces()
-              && (seen.isPresent() || !target.keeps(MergeRule.ESTIMATES_HIDE_NO_LOSS))
+              && seen.isPresent()
               && row.stored()
                   .flatMap(it -> target.ordered(row).filter(it::sameContent))
                   .isPresent();

@@ -57,28 +57,16 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
             && (replacer != null
                 || !sent.edit().isPatch()
                 || row.pending().isPresent()
-                || isReadable(row))
-            && (target().keeps(MergeRule.ALWAYS_PATCH)
-                || !sent.edit().isPatch()
-                || !wroteLast(sent));
+                || isReadable(row));
     return new Race(
         concurrent, overwrites && !isLogged(sent, row), writer, concurrent ? replacer : null);
   }
 
   private @Nullable WriterEntry replacer(RowImage sent) {
-    WriterEntry replacer =
-        (sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT)
-            ? null
-            : window.unseenReplacer(
-                sent.keyHash(), changes().base(), changes().origin(), changes().file());
-    return replacer != null
-            && target()
-                .keeps(
-                    replacer.sort() == WriterEntry.Sort.DELETED
-                        ? MergeRule.DELETE_WINS
-                        : MergeRule.SAME_ROW_ONLY)
-        ? replacer
-        : null;
+    return (sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT)
+        ? null
+        : window.unseenReplacer(
+            sent.keyHash(), changes().base(), changes().origin(), changes().file());
   }
 
   /** Not if the table is missing here, or the stored row is too large to be read. */
@@ -90,18 +78,10 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
                 .isEmpty());
   }
 
-  private boolean wroteLast(RowImage sent) {
-    WriterEntry last = window.lastWriter(sent.keyHash());
-    return last != null && last.origin() == changes().origin();
-  }
-
   /** The origin's patches have logged the other write if they have set every column since. */
   private boolean isLogged(RowImage sent, ReplicaRow row) {
-    return target().keeps(MergeRule.LOOK_PAST_PATCHES)
-        ? window.hasPatchedAll(sent.keyHash(), changes().origin(), changes().file())
-            && sent.shape().columns().containsAll(row.image().shape().columns())
-            && target().keeps(MergeRule.OVERWRITTEN_IS_LOGGED_ONCE)
-        : wroteLast(sent);
+    return window.hasPatchedAll(sent.keyHash(), changes().origin(), changes().file())
+        && sent.shape().columns().containsAll(row.image().shape().columns());
   }
 
   RowState of(ReplicaRow row, Race race) {
@@ -144,7 +124,7 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
    * to replace its values, and the patch's former values keep it from logging a conflict with them.
    */
   private Optional<RowImage> estimate(ReplicaRow row) {
-    if (!target().isUntouched(row) || !target().keeps(MergeRule.ORDERED_COUNTERS_ARE_KNOWN)) {
+    if (!target().isUntouched(row)) {
       return Optional.empty();
     }
     RowImage patch = row.image();
@@ -181,13 +161,9 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         !applying.own()
             && sent.edit().hasBeforeImage()
             && !sent.tombstone()
-            && target().keeps(MergeRule.PATCHES_TEACH)
             && target().isUntouched(row);
     // A claim may restore a displaced row, under whose key a local insert would be another row.
-    return teaches
-            && !(sent.edit().claims()
-                && target().mayInsert(row, false)
-                && target().keeps(MergeRule.CLAIMS_TEACH_NO_INSERT))
+    return teaches && !(sent.edit().claims() && target().mayInsert(row, false))
         ? Optional.of(RowPatches.before(sent))
         : Optional.empty();
   }

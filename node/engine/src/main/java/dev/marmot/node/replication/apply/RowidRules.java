@@ -6,7 +6,6 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.KeyReference.NewKeys;
-import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.SqliteValue;
@@ -96,8 +95,7 @@ public final class RowidRules {
             it.shape().rowidKey()
                 && it.reusesKey()
                 && window.insertedAt(it.keyHash(), changes.base(), changes.origin(), changes.file())
-                    >= 0
-                && tx.merging().filter(to -> to.keeps(MergeRule.REUSED_ROWIDS_MOVE)).isPresent();
+                    >= 0;
     return changes.undoable()
             && window.hasUnseen(changes)
             && changes.rows().stream().anyMatch(collides)

@@ -130,11 +130,7 @@ final class UniqueRepair {
     if (applying.own()) {
       // A new row was taken back, which claims nothing for the one that it has shadowed.
       RowImage sent = row.image();
-      if (sent.tombstone()
-          && sent.edit().isPatch()
-          && !sent.isRepair()
-          && !result.tombstone()
-          && target.keeps(MergeRule.DEFERRED_ROWS_OUTLAST_INSERTS)) {
+      if (sent.tombstone() && sent.edit().isPatch() && !sent.isRepair() && !result.tombstone()) {
         waiting.add(result.keyHash());
       }
       return;
@@ -145,8 +141,7 @@ final class UniqueRepair {
             .or(() -> row.held().filter(Held::contested).map(Held::image));
     if (kept.isPresent()
         && !result.tombstone()
-        && restorations(result, kept.stream().map(it -> tx.row(it).image())).isEmpty()
-        && target.keeps(MergeRule.WAITING_ROWS_STAY_FIRST)) {
+        && restorations(result, kept.stream().map(it -> tx.row(it).image())).isEmpty()) {
       Edit edit = row.image().edit();
       if (row.image().isRepair()
           && edit.isPatch()
@@ -155,7 +150,7 @@ final class UniqueRepair {
         earlier.add(kept.get());
       } else {
         waiting.add(result.keyHash());
-        if (edit.isWhole() && target.keeps(MergeRule.STUCK_CLAIMS_ASK_FOR_REPAIR)) {
+        if (edit.isWhole()) {
           updatedWhole.add(result);
         }
       }
@@ -186,8 +181,7 @@ final class UniqueRepair {
   boolean keepsValues(RowImage row) {
     return row.edit().isWhole()
         && replaced(row).findAny().isPresent()
-        && restorations(row, replaced(row)).isEmpty()
-        && target.keeps(MergeRule.KEPT_VALUES_ARE_NO_CLAIMS);
+        && restorations(row, replaced(row)).isEmpty();
   }
 
   /**
@@ -402,7 +396,7 @@ final class UniqueRepair {
                 : Stream.concat(
                     earlier.beforePending(row), applying.own() ? replaced(row) : Stream.empty());
         Loss loss = new Loss(row, restored, restorations(row, versions), !pending);
-        if (loss.restorations().isEmpty() || !target.keeps(MergeRule.UNDO_FREES_VALUES)) {
+        if (loss.restorations().isEmpty()) {
           return false;
         }
         takers.add(loss);
