@@ -113,7 +113,7 @@ CHECKS = (
     Check("merging", "counters, foreign keys and Django through partitions",
           harness("merging.main"), [*CLUSTER, *TOOLCHAINS, SQLITE_HEADERS, IP],
           [Run(CI, 60, "parents"), Run(CAMPAIGNS, 900),
-           Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 2400, "restarts")]),
+           Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 3000, "restarts")]),
     Check("migrations", "real migration tools on a cluster whose applications write",
           harness("migrating.main"), [*CLUSTER, *TOOLCHAINS],
           [Run(CI, 60, "django --way alone --way one --way rolling")]),

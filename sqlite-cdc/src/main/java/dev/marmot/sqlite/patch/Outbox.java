@@ -78,6 +78,8 @@ final class Outbox implements AutoCloseable {
   /** Looks at a row that was sent. */
   interface Visitor {
     /**
+     * Called in the order of sending.
+     *
      * @param base position at which it was captured
      * @param maxSeq of its change set
      */

@@ -33,6 +33,8 @@ public final class UnitRestore {
   private final Map<ConflictUnits.Link, List<SqliteValue>> successors = new HashMap<>();
 
   /**
+   * What was restored.
+   *
    * @param parent the row that has the dependents now
    * @param left how many lack another parent
    */
