@@ -1,6 +1,7 @@
 package dev.marmot.sqlite;
 
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -34,6 +35,13 @@ public interface InstallTransaction extends AutoCloseable {
 
   /** Visits the keys of the change log that are still pending. The visitor may settle its key. */
   void forEachPending(Consumer<PendingKey> visitor);
+
+  /** All of them, in memory. */
+  default List<PendingKey> pending() {
+    List<PendingKey> keys = new ArrayList<>();
+    forEachPending(keys::add);
+    return keys;
+  }
 
   /** An empty list that lasts as long as this installation. Only where {@link #rows} is present. */
   default RowList newList() {

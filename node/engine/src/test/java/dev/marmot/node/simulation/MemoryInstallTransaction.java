@@ -74,7 +74,8 @@ final class MemoryInstallTransaction implements InstallTransaction {
     pending().forEach(visitor);
   }
 
-  private List<PendingKey> pending() {
+  @Override
+  public List<PendingKey> pending() {
     return next.pending().keySet().stream()
         .map(
             key ->

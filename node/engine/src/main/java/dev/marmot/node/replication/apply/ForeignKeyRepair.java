@@ -395,7 +395,11 @@ final class ForeignKeyRepair {
     if (displaced || newKey(orphan).isPresent()) {
       return false;
     }
-    if (orphan.isInKey() && storedKeys.wasLeft(child) && orphan.remedy() != Remedy.REPORT) {
+    boolean mayHaveReturned = orphan.isInKey() && storedKeys.wasLeft(child);
+    RowImage sent = attached.get(child.keyHash());
+    if (mayHaveReturned
+        && orphan.remedy() != Remedy.REPORT
+        && (target.isRepair(tx.row(child)) || (sent != null && sent.isRepair()))) {
       if (!undoDelete(orphan, orphan.parent())) {
         keep(orphan);
       }
@@ -405,7 +409,7 @@ final class ForeignKeyRepair {
     return !alone
         && !cause.isSnapshot()
         && window.positionOf(child) < cause.position()
-        && storedKeys.isNewKey(child);
+        && (storedKeys.isNewKey(child) || (mayHaveReturned && tx.row(child).pending().isEmpty()));
   }
 
   /** Whether both were inserted lately, the child last, and Marmot has removed the parent. */
