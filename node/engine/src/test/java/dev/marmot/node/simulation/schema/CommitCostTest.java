@@ -92,13 +92,13 @@ final class CommitCostTest {
 
   @Test
   void insert_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(44, 0, 70));
+    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(44, 0, 69));
   }
 
   @Test
   void update_runsAFixedNumberOfStatements() throws SQLException {
     assertThat(replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)"))
-        .isEqualTo(new Statements(43, 0, 64));
+        .isEqualTo(new Statements(43, 0, 63));
   }
 
   @Test
