@@ -131,7 +131,7 @@ final class KeyHistories implements AutoCloseable {
 
   private static final class Overflow {
     private final Connection connection =
-        ScratchDatabase.open("history(k INTEGER PRIMARY KEY, tbl, drops, content)");
+        SpillDatabase.open("history(k INTEGER PRIMARY KEY, tbl, drops, content)");
     private final Query insert;
     private final Query select;
     private final Query delete;

@@ -15,7 +15,7 @@ import java.util.function.ObjIntConsumer;
 public final class ScratchRows implements RowList, AutoCloseable {
   private static final String WHAT = "use a temporary file";
 
-  private final Connection connection = ScratchDatabase.open("list(shape, k, image, tag)");
+  private final Connection connection = SpillDatabase.open("list(shape, k, image, tag)");
   private final Query insert;
   private final List<TableShape> shapes = new ArrayList<>();
 

@@ -7,8 +7,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /** Room on disk for what would not fit the heap. Pure functions. */
-final class ScratchDatabase {
-  private ScratchDatabase() {}
+final class SpillDatabase {
+  private SpillDatabase() {}
 
   /** SQLite deletes a database without a name when it is closed, so nothing is ever committed. */
   static Connection open(String table) throws SQLException {
