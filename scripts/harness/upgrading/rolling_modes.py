@@ -27,7 +27,7 @@ def _restart(cluster: Cluster, node: Node) -> None:
 
 
 def _violate_constraints(first: Node, later: Node, oracle: Oracle) -> None:
-    """The later node takes a UNIQUE value again, and adds a child to a parent that is gone."""
+    """The later node takes a UNIQUE value again, and undoes a child to a parent that is gone."""
     number = later.number
     oracle.write(first, f"INSERT INTO shelf VALUES('first {number}', {number}); DELETE FROM shelf WHERE id='{number}'")
     later.create(f"INSERT INTO shelf VALUES('later {number}', {number}); INSERT INTO book VALUES({number}, {number})")
@@ -35,24 +35,24 @@ def _violate_constraints(first: Node, later: Node, oracle: Oracle) -> None:
 
 def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> list[str]:
     """Each node returns with a backlog that conflicts. Returns the values that lose."""
-    adds = cluster.nodes[0].status()["clusterFormat"] > 3
+    undoes = cluster.nodes[0].status()["clusterFormat"] > 3
     for node in cluster.nodes:
         loads[node].await_commits(20)
-        # Format 3 stores no before-images, so an update that is unsent at a stop can overwrite concurrent increments.
-        loads[node].shares_row = adds
+        # These formats keep no mirror, so an update that is unsent at the stop can overwrite concurrent ones.
+        loads[node].shares_row = False
         loads[node].await_commits(1)
         barrier(node)
         node.stop()
         other = cluster.nodes[node.number % 3]
         other.create(f"UPDATE item SET v='loses {node.number}' WHERE id={node.number}")
-        if adds:
+        if undoes:
             _violate_constraints(other, node, oracle)
         other.ask("/api/v1/position", 60)
         oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
         _restart(cluster, node)
         barrier(node)
         loads[node].shares_row = True
-    return sorted(["loses 1", "loses 2", "loses 3"] + ["1", "2", "3"] * 2 * adds)
+    return sorted(["loses 1", "loses 2", "loses 3"] + ["1", "2", "3"] * 2 * undoes)
 
 
 def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
