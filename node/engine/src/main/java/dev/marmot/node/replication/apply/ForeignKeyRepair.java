@@ -561,6 +561,8 @@ final class ForeignKeyRepair {
 
   /** False if the former parent is gone for good, or a constraint refuses the former values. */
   private boolean undoMove(Orphan orphan, RowImage child, RowImage before) {
+    // Of two deletes only the later one is undone, and a pending one is later.
+    boolean deletesLater = tx.row(orphan.parent()).pending().isPresent();
     Optional<RowImage> found =
         moves
             .restored(orphan, child, before)
@@ -568,7 +570,7 @@ final class ForeignKeyRepair {
                 it ->
                     moves
                         .missingParent(orphan, it)
-                        .map(parent -> undoDelete(orphan, parent))
+                        .map(parent -> !deletesLater && undoDelete(orphan, parent))
                         .orElse(true));
     if (found.isEmpty()) {
       return false;
@@ -587,8 +589,8 @@ final class ForeignKeyRepair {
 
   /** The last resort for an old child whose reference cannot be cleared. */
   private boolean undoDelete(Orphan orphan, RowImage parent) {
-    Conflict entry =
-        new Conflict(parent.keyOnly(), writer(parent), 0, writtenAt(parent), Reason.DELETED);
+    long position = entry(orphan, orphan.child()).position(); // the same on all nodes
+    Conflict entry = new Conflict(parent.keyOnly(), writer(parent), 0, position, Reason.DELETED);
     boolean undone =
         orphan.replacement().isEmpty()
             && successor(parent.keyOnly()).isEmpty()
