@@ -78,9 +78,10 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
 
   /** Whether two inserts with one UNIQUE value never count as one row. */
   public boolean keepsDistinct(String table) {
-    return says(PolicyRule.Kind.DISTINCT, table)
-        && of(PolicyRule.Kind.FOLLOW, table).isEmpty()
-        && of(PolicyRule.Kind.UPSERT, table).isEmpty();
+    return !of(PolicyRule.Kind.DISTINCT, table).isEmpty()
+        || (says(PolicyRule.Kind.DISTINCT, table)
+            && of(PolicyRule.Kind.FOLLOW, table).isEmpty()
+            && of(PolicyRule.Kind.UPSERT, table).isEmpty());
   }
 
   /** Whether a rule of this kind names the table, or all tables. */

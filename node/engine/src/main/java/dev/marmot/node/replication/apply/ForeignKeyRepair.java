@@ -461,7 +461,7 @@ final class ForeignKeyRepair {
     Optional<RowImage> twin =
         row.stored()
             .filter(it -> rekeys)
-            .or(() -> row.colliders().stream().map(ReplicaRow::image).findFirst())
+            .or(() -> Repairs.collider(row))
             .filter(
                 it ->
                     earlier.all(child).findFirst().filter(RowImage::tombstone).isPresent()

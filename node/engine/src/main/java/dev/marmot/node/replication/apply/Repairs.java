@@ -55,11 +55,15 @@ record Repairs(ApplyTransaction tx, MergeTarget target, boolean yields) {
         RowPatches.apply(
             before, before.with(removed.values()).edited(groups.upsert(removed.values()), false));
     ReplicaRow row = tx.row(groups.revert(sum, before, groups.unique()));
-    if (target.violatesCheck(row)
-        || !row.colliders().isEmpty()
-        || row.awaitsParent()
-        || !(row.write() instanceof WriteResult.Stored)) {
-      return false;
+    try {
+      if (target.violatesCheck(row)
+          || !row.colliders().isEmpty()
+          || row.awaitsParent()
+          || !(row.write() instanceof WriteResult.Stored)) {
+        return false;
+      }
+    } catch (RowRefusedException e) {
+      return false; // the removed row stays in the conflict log
     }
     row.unpark();
     new Repairs(tx, target, false).send(row, before);
@@ -87,6 +91,15 @@ record Repairs(ApplyTransaction tx, MergeTarget target, boolean yields) {
       target.sendRepair(row);
     } else {
       target.send(row);
+    }
+  }
+
+  /** A stored row that has one of the row's UNIQUE values. */
+  static Optional<RowImage> collider(ReplicaRow row) {
+    try {
+      return row.colliders().stream().map(ReplicaRow::image).findFirst();
+    } catch (RowRefusedException e) {
+      return Optional.empty(); // an index's expression fails for the row
     }
   }
 }

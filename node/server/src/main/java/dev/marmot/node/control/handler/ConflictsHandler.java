@@ -17,6 +17,7 @@ import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.store.ConflictRetention.Usage;
 import dev.marmot.sqlite.store.ConflictUnits;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -134,23 +135,32 @@ record ConflictsHandler(SqliteReplicaStore store) {
     if (request.getSafe()) {
       checkParents(id, conflict);
     }
-    if (conflict.reason() == Conflict.Reason.DISPLACED
-        && store.kept().collides(conflict.losing())) {
-      throw new ControlException(
-          Kind.FAILED,
-          "cannot restore conflict %1$d: another row has its UNIQUE value; run `marmot conflicts restore %1$d` with --under-winner or --set COLUMN=VALUE"
-              .formatted(id));
-    }
+
     Optional<RowImage> replaced = store.kept().present(conflict.losing());
-    RowImage row =
-        (request.getArchived() ? store.kept().putBackArchived(id) : store.kept().putBack(id))
-            .orElseThrow(none);
+    RowImage row = putBack(request, conflict).orElseThrow(none);
     ColumnText text = new ColumnText(store.charset());
     return RestoreConflictReply.newBuilder()
         .setTable(row.table())
         .addAllKey(text.key(row))
         .addAllReplaced(replaced.map(text::values).orElse(List.of()))
         .build();
+  }
+
+  private Optional<RowImage> putBack(RestoreConflictRequest request, Conflict conflict) {
+    long id = request.getId();
+    try {
+      return request.getArchived() ? store.kept().putBackArchived(id) : store.kept().putBack(id);
+    } catch (SqliteReplicationException e) {
+      if (conflict.reason() != Conflict.Reason.DISPLACED
+          || !store.kept().collides(conflict.losing())) {
+        throw e;
+      }
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot restore conflict %1$d: another row has its UNIQUE value; run `marmot conflicts restore %1$d` with --under-winner or --set COLUMN=VALUE"
+              .formatted(id),
+          e);
+    }
   }
 
   private RestoreConflictReply restoreUnit(RestoreConflictRequest request, Conflict conflict) {
