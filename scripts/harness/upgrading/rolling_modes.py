@@ -27,7 +27,7 @@ def _restart(cluster: Cluster, node: Node) -> None:
 
 
 def _violate_constraints(first: Node, later: Node, oracle: Oracle) -> None:
-    """The later node takes a UNIQUE value again, and undoes a child to a parent that is gone."""
+    """The later node takes a UNIQUE value again, and adds a child to a parent that is gone."""
     number = later.number
     oracle.write(first, f"INSERT INTO shelf VALUES('first {number}', {number}); DELETE FROM shelf WHERE id='{number}'")
     later.create(f"INSERT INTO shelf VALUES('later {number}', {number}); INSERT INTO book VALUES({number}, {number})")
@@ -38,10 +38,10 @@ def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> list[str
     undoes = cluster.nodes[0].status()["clusterFormat"] > 3
     for node in cluster.nodes:
         loads[node].await_commits(20)
-        # These formats keep no mirror, so an update that is unsent at the stop can overwrite concurrent ones.
-        loads[node].shares_row = False
-        loads[node].await_commits(1)
-        barrier(node)
+        if not undoes:  # format 3 logs no increments, so those that are unsent at the stop can be lost
+            loads[node].shares_row = False
+            loads[node].await_commits(1)
+            barrier(node)
         node.stop()
         other = cluster.nodes[node.number % 3]
         other.create(f"UPDATE item SET v='loses {node.number}' WHERE id={node.number}")

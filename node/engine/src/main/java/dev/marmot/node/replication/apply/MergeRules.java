@@ -287,15 +287,18 @@ final class MergeRules {
     for (Resolution one : resolved) {
       Local local = one.key().local();
       RowImage result = one.result();
+      boolean rebased = false;
       if (local != null && applying.own()) {
         rebase.afterOwn(one, local);
+        rebased = local.seen() == null && one.effect() != Effect.DROPPED;
       } else if (local != null && tx.row(one.sent()).pending().isPresent()) {
-        rebase.afterForeign(
-            tx.row(one.sent()),
-            local,
-            WriterEntry.Sort.of(one.sent()),
-            applying.changes().origin(),
-            applying.position());
+        rebased =
+            rebase.afterForeign(
+                tx.row(one.sent()),
+                local,
+                WriterEntry.Sort.of(one.sent()),
+                applying.changes().origin(),
+                applying.position());
       } else if (result != null
           && !result.tombstone()
           && applying.own()
@@ -306,6 +309,12 @@ final class MergeRules {
         if (applying.own() && one.hasYielded() && !result.sameContent(one.sent())) {
           repair.yieldedTo(result);
         }
+      }
+      if (!rebased
+          || !one.sent().edit().hasBeforeImage()
+          || one.sent().isRepair()
+          || !one.losses().isEmpty()) {
+        window.unmerged().endRebasing(one.sent());
       }
     }
     taught.forEach(row -> tx.row(row).stored().ifPresent(repair::movedWhole));

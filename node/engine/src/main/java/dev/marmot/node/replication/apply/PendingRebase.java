@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.apply;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.node.replication.apply.RowState.Local;
@@ -105,8 +106,10 @@ record PendingRebase(
    * Another node's write is ordered, by a change set or a snapshot.
    *
    * @param row with the image of that write
+   * @return whether a local row without a before-image has taken in all of it
    */
-  void afterForeign(ReplicaRow row, Local local, Sort sort, int writer, long position) {
+  @CanIgnoreReturnValue
+  boolean afterForeign(ReplicaRow row, Local local, Sort sort, int writer, long position) {
     RowImage sent = row.image();
     RowImage seen = local.seen();
     boolean replaces = sort == Sort.INSERTED || sort == Sort.DELETED;
@@ -123,8 +126,9 @@ record PendingRebase(
       keep(row, row.backfilled(seen), local.inserts());
     } else if (sent.edit().isPatch() && !sent.tombstone() && !local.inserts()) {
       // Without a before-image, groups that still have the former values count as unchanged.
-      var unused = rebase(row, RowPatches.before(sent), sent);
+      return rebase(row, RowPatches.before(sent), sent).sameContent(sent);
     }
+    return false;
   }
 
   /** Stores what the local row is based on, after that has taken in the ordered row. */

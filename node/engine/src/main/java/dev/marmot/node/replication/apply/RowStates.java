@@ -148,10 +148,11 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         && (applying.own() || tx.merging().filter(it -> it.merges(sent.table())).isEmpty())) {
       return null;
     }
-    return Local.of(
-        target(),
-        row,
-        target().seen(row).or(() -> race.concurrent() ? Optional.empty() : taught(row)));
+    Optional<RowImage> seen = target().seen(row);
+    if (seen.isEmpty() && target().isUntouched(row)) {
+      window.unmerged().beginRebasing(sent);
+    }
+    return Local.of(target(), row, seen.isPresent() || race.concurrent() ? seen : taught(row));
   }
 
   /** A patch that is not concurrent tells what its origin had, and so what this node had, too. */
@@ -161,7 +162,7 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         !applying.own()
             && sent.edit().hasBeforeImage()
             && !sent.tombstone()
-            && target().isUntouched(row);
+            && window.unmerged().isRebased(sent);
     // A claim may restore a displaced row, under whose key a local insert would be another row.
     return teaches && !(sent.edit().claims() && target().mayInsert(row, false))
         ? Optional.of(RowPatches.before(sent))
