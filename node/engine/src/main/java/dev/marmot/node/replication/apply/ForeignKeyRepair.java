@@ -15,6 +15,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -343,7 +344,7 @@ final class ForeignKeyRepair {
   void repair(Orphan orphan) {
     Optional<RowImage> stored =
         tx.row(orphan.child()).stored().filter(it -> hasReference(it, orphan));
-    if (stored.isEmpty() || moves.isBack(orphan.parent())) {
+    if (stored.isEmpty() || moves.isBack(orphan.parent()) || belongsToDeferredRow(orphan)) {
       return;
     }
     RowImage child = stored.get();
@@ -380,6 +381,24 @@ final class ForeignKeyRepair {
           displaced.filter(entry -> !isUndoneInsert(entry) && entry.now().isEmpty()).isPresent();
       orphaned(orphan, child, before.orElse(child.keyOnly()), keeps);
     }
+  }
+
+  /**
+   * Whether another node has given the child to the row that had its parent's UNIQUE value first.
+   */
+  private boolean belongsToDeferredRow(Orphan orphan) {
+    RowImage child = orphan.child();
+    return !orphan.toPrimaryKey()
+        && (writer(child) != cause.self()
+            || window.moves().before(child, cause.base(), cause.file()).isPresent())
+        && tx.row(orphan.parent()).parkedColliders().stream()
+            .map(parked -> referencedValues(orphan, tx.row(parked.image()).image()))
+            .anyMatch(orphan.referenceOf(child)::equals);
+  }
+
+  private static List<SqliteValue> referencedValues(Orphan orphan, RowImage parent) {
+    List<SqliteValue> all = Stream.concat(parent.key().stream(), parent.values().stream()).toList();
+    return orphan.parentPlaces().stream().map(all::get).toList();
   }
 
   /** A row under a changed key looks new, but is old. False if the child is no such row. */
@@ -490,8 +509,9 @@ final class ForeignKeyRepair {
         && (undoMove(orphan, child, before) || undoDelete(orphan, orphan.parent()))) {
       return;
     }
-    Conflict entry = log(orphan, child);
+    Conflict entry = entry(orphan, child.plain());
     if (remedy == Remedy.REPORT || keeps) {
+      tx.conflict(entry);
       return;
     }
     boolean cleared =
@@ -499,6 +519,14 @@ final class ForeignKeyRepair {
             && (orphan.replacement().contains(SqliteValue.Null.NULL) || !hasNewKey(orphan))
             && !orphan.replacement().isEmpty()
             && repoint(child, orphan.places(), orphan.replacement());
+    if (moved && !cleared && remedy == Remedy.REPLACE) {
+      // A constraint refuses the default.
+      if (undoMove(orphan, child, before)) {
+        return;
+      }
+      detach(orphan);
+    }
+    tx.conflict(entry);
     if (moved && !(cleared && remedy == Remedy.REPLACE)) {
       target.notUndone(entry);
     } else if (!cleared) {
@@ -522,8 +550,7 @@ final class ForeignKeyRepair {
             it ->
                 !reused.contains(it.keyHash())
                     && it.values().size() == orphan.parent().values().size())
-        .map(it -> Stream.concat(it.key().stream(), it.values().stream()).toList())
-        .map(all -> orphan.parentPlaces().stream().map(all::get).toList());
+        .map(it -> referencedValues(orphan, it));
   }
 
   /** The key that the parent has now, if the child is to follow it. */
@@ -589,12 +616,24 @@ final class ForeignKeyRepair {
 
   /** The last resort for an old child whose reference cannot be cleared. */
   private boolean undoDelete(Orphan orphan, RowImage parent) {
+    return orphan.replacement().isEmpty() && restoreParent(orphan, parent);
+  }
+
+  /** An old child has no parent to return to. It loses the reference, or gets this parent back. */
+  void detach(Orphan orphan) {
+    List<SqliteValue> nulls = Collections.nCopies(orphan.places().size(), SqliteValue.Null.NULL);
+    if (orphan.remedy() != Remedy.REPORT
+        && (orphan.isInKey()
+            || !repoint(
+                tx.row(orphan.child()).stored().orElse(orphan.child()), orphan.places(), nulls))) {
+      var unused = restoreParent(orphan, orphan.parent());
+    }
+  }
+
+  private boolean restoreParent(Orphan orphan, RowImage parent) {
     long position = entry(orphan, orphan.child()).position(); // the same on all nodes
     Conflict entry = new Conflict(parent.keyOnly(), writer(parent), 0, position, Reason.DELETED);
-    boolean undone =
-        orphan.replacement().isEmpty()
-            && successor(parent.keyOnly()).isEmpty()
-            && moves.undoDelete(parent);
+    boolean undone = successor(parent.keyOnly()).isEmpty() && moves.undoDelete(parent);
     if (undone) {
       tx.conflict(entry);
     }

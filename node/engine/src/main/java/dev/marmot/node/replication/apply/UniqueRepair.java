@@ -415,6 +415,9 @@ final class UniqueRepair {
       if (checks.any()
           && checks.missingParentsOf(row).size() > checks.missingParentsOf(loss.row()).size()) {
         target.notUndone(entry); // its former parent is gone
+        checks.missingParentsOf(row).stream()
+            .filter(it -> !it.referenceOf(row).equals(it.referenceOf(loss.row())))
+            .forEach(references::detach);
       }
     }
     references.written(row);
