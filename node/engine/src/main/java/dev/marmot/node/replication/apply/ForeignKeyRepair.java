@@ -527,7 +527,7 @@ final class ForeignKeyRepair {
       detach(orphan);
     }
     tx.conflict(entry);
-    if (moved && !(cleared && remedy == Remedy.REPLACE)) {
+    if (moved && !(cleared && remedy == Remedy.REPLACE && !hasNewKey(orphan))) {
       target.notUndone(entry);
     } else if (!cleared) {
       loggedAt.put(child.keyHash(), entry.position());

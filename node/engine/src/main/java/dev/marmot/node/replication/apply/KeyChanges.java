@@ -40,6 +40,12 @@ final class KeyChanges {
   /** By the hash of its new key, the tombstone of each row whose key the change set changes. */
   private final Map<Long, RowImage> formerKeys = new HashMap<>();
 
+  /**
+   * The hashes of the keys that its origin had left too when it learnt of another node's change.
+   * Their tombstones no longer name a new key.
+   */
+  private final Set<Long> cancelled = new HashSet<>();
+
   /** The hashes of the former keys that another node had deleted or changed first. */
   private final Set<Long> late = new HashSet<>();
 
@@ -72,6 +78,8 @@ final class KeyChanges {
     for (RowImage row : applying.changes().rows()) {
       if (!row.edit().newKey().isEmpty()) {
         formerKeys.put(tx.under(row, row.edit().newKey()).keyHash(), row);
+      } else if (row.tombstone() && row.edit().isPatch()) {
+        cancelled.add(row.keyHash());
       }
     }
   }
@@ -195,7 +203,9 @@ final class KeyChanges {
         .filter(
             move ->
                 move.position() > applying.changes().base()
-                    || (applying.own() && target.seen(row).filter(RowImage::tombstone).isPresent()))
+                    || (applying.own()
+                        && target.seen(row).filter(RowImage::tombstone).isPresent()
+                        && !cancelled.contains(move.outline().keyHash())))
         .map(RecentMoves.Move::outline);
   }
 

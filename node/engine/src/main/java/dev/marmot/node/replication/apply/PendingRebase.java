@@ -82,7 +82,10 @@ record PendingRebase(
         return;
       }
       // Otherwise the local row may have taken in other nodes' writes since the capture.
-      boolean isBase = remembered || !concurrent || resolved.sent().movable();
+      boolean isNew =
+          resolved.sent().edit().kind() == Edit.Kind.INSERT
+              && (local.inserts() || (seen != null && seen.tombstone()));
+      boolean isBase = remembered || !concurrent || isNew || resolved.sent().movable();
       seen = isBase ? resolved.sent().content() : null;
     } else if (seen != null && resolved.effect() != Effect.DROPPED) {
       seen = RowPatches.apply(seen, resolved.sent());
