@@ -598,7 +598,7 @@ final class ForeignKeyRepair {
                     moves
                         .missingParent(orphan, it)
                         .map(parent -> !deletesLater && undoDelete(orphan, parent))
-                        .orElse(true));
+                        .orElseGet(() -> orphan.toPrimaryKey() || !lacksValue(it)));
     if (found.isEmpty()) {
       return false;
     }
@@ -612,6 +612,11 @@ final class ForeignKeyRepair {
       tx.conflict(entry);
     }
     return undone;
+  }
+
+  /** Whether the row references a UNIQUE value that no row has. Its former row may be unknown. */
+  boolean lacksValue(RowImage child) {
+    return checks.lacksParent(child, parent -> false);
   }
 
   /** The last resort for an old child whose reference cannot be cleared. */

@@ -32,8 +32,8 @@ final class RepairWatch {
   private final boolean concurrent;
 
   /**
-   * Key hashes of its repairs and whole updates, and of the rows whose origin had kept another
-   * write away.
+   * Key hashes of its repairs and whole updates, of the rows whose origin had kept another write
+   * away, and of those that may overwrite a referenced value unseen.
    */
   private final Set<Long> contested = new HashSet<>();
 
@@ -55,10 +55,17 @@ final class RepairWatch {
             .flatMap(it -> it.written().stream())
             .filter(ChangeSet::validated)
             .toList();
-    all.stream()
-        .flatMap(it -> it.rows().stream())
-        .filter(row -> row.over() || row.isRepair() || row.edit().isWhole())
-        .forEach(row -> contested.add(row.keyHash()));
+    for (ChangeSet changes : all) {
+      for (RowImage row : changes.rows()) {
+        if (row.over()
+            || row.isRepair()
+            || row.edit().isWhole()
+            || (window.isUnseen(changes, row, ProtocolRules.ALL)
+                && checks.isReferencedByValue(row))) {
+          contested.add(row.keyHash());
+        }
+      }
+    }
     this.first = all.stream().findFirst();
     this.concurrent = first.filter(window::hasUnseen).isPresent() || !contested.isEmpty();
     this.waiting = unrepaired.since().isPresent();

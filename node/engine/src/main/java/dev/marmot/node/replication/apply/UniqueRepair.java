@@ -413,7 +413,8 @@ final class UniqueRepair {
       references.undone(loss.row());
       ForeignKeyChecks checks = target.foreignKeys();
       if (checks.any()
-          && checks.missingParentsOf(row).size() > checks.missingParentsOf(loss.row()).size()) {
+          && (checks.missingParentsOf(row).size() > checks.missingParentsOf(loss.row()).size()
+              || (references.lacksValue(row) && !references.lacksValue(loss.row())))) {
         target.notUndone(entry); // its former parent is gone
         checks.missingParentsOf(row).stream()
             .filter(it -> !it.referenceOf(row).equals(it.referenceOf(loss.row())))
