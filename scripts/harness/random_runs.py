@@ -66,7 +66,10 @@ The options from --protocol on run a narrower simulation instead.""")
                       help="pairs of concurrent statements, 50 on each random schema; prints the share of each outcome")
     made.add_argument("--cuts", action="store_const", const="true",
                       help="a directory under constant writes; each cut must be a state that a crash could leave")
+    made.add_argument("--pages", action="store_const", const="true",
+                      help="overlapping requests on a database in a directory; a full comparison is the oracle")
     chosen = made.parse_args()
+    directory = chosen.cuts or chosen.pages
     tests = ("LongSimulator", "LongSimulator")
     if chosen.protocol or chosen.length or chosen.steps:
         tests = ("LongSimulation", "SimulationTest")
@@ -82,13 +85,13 @@ The options from --protocol on run a narrower simulation instead.""")
         tests = ("LongMigrations", "PairTrialTest")
     if chosen.keys:
         tests = ("LongMigrations", "ConcurrentInsertsTest")
-    if chosen.cuts:
-        tests = ("ConstantWritesTest#everyCut*",) * 2
+    if directory:
+        tests = ("ConstantWritesTest#everyCut*" if chosen.cuts else "ChangedPagesTest#partialReads*",) * 2
         vars(chosen)["from"] = vars(chosen)["from"] or int(time.time())
         chosen.minutes = chosen.minutes or (0 if chosen.seed or chosen.count else 10)
     if chosen.without and "LongSimulator" not in tests:
         made.error("cannot use --without in a narrower simulation: its own tests leave out its rules")
-    _run("simulate", "node/directory" if chosen.cuts else "node/engine", tests, chosen)
+    _run("simulate", "node/directory" if directory else "node/engine", tests, chosen)
 
 
 def properties():

@@ -19,7 +19,9 @@ final class Acceptance {
         && !state.getRemovedList().contains(item.getEpoch().getOrigin())) {
       next.addRemoved(item.getEpoch().getOrigin());
     } else if (item.hasCut() && accepts(state, item.getCut(), leftOut)) {
-      next.setCuts(state.getCuts() + 1).setWriter(item.getCut().getNode());
+      next.setCuts(state.getCuts() + 1)
+          .setWriter(item.getCut().getNode())
+          .setSeeding(item.getCut().getSeeding());
       if (item.getCut().hasTop()) {
         next.setTop(item.getCut().getTop());
       }

@@ -33,6 +33,9 @@ public final class BackupFile implements AutoCloseable {
   /** Its checksum covers the owners, which an older version would drop. */
   private static final int WITH_OWNERS = 2;
 
+  /** A block of zeros has no data. */
+  private static final int WITH_HOLES = 3;
+
   /** "MrmD", in SQLite's header. */
   private static final int APPLICATION_ID = 0x4d726d44;
 
@@ -110,7 +113,12 @@ public final class BackupFile implements AutoCloseable {
       empty.sql.update("INSERT INTO backup(state) SELECT state FROM live.state");
       empty.sql.update(
           "INSERT INTO main.entry SELECT id, path, entry FROM live.entry WHERE kind > 0");
-      empty.sql.update("INSERT INTO main.missing SELECT entry, number, hash FROM live.block");
+      empty.sql.update(
+          "INSERT INTO main.missing SELECT entry, number, hash FROM live.block WHERE hash != ?",
+          FileBlocks.ZEROS_HASH);
+      empty.sql.update(
+          "INSERT INTO main.block SELECT entry, number, hash, x'' FROM live.block WHERE hash = ?",
+          FileBlocks.ZEROS_HASH);
       empty.sql.commit();
     }
     return open(file, true);
@@ -125,7 +133,7 @@ public final class BackupFile implements AutoCloseable {
     BackupFile backup = new BackupFile(file, writes);
     try {
       backup.format = backup.sql.number("PRAGMA user_version");
-      if (backup.format != FORMAT && backup.format != WITH_OWNERS) {
+      if (backup.format < FORMAT || backup.format > WITH_HOLES) {
         throw new IOException(
             "cannot use the backup %s: a newer version has written it; use that version"
                 .formatted(file));
@@ -167,6 +175,8 @@ public final class BackupFile implements AutoCloseable {
       Pieces.unpack(piece.getCutPiece()).getChangesList().forEach(this::apply);
     }
     if (piece.getLast()) {
+      removeBelow(FileTree.TOP); // only detached files begin with a slash
+
       state = state.toBuilder().setPosition(piece.getPosition()).build();
       accepted = false;
     }
@@ -176,14 +186,16 @@ public final class BackupFile implements AutoCloseable {
     Manifest.check(change);
     FileEntry entry = change.getEntry();
     String path = entry.getPath();
-    if (entry.getKind() != FileEntry.Kind.DIRECTORY) {
-      // '0' follows '/', so this is everything below the path.
-      sql.query(
-              "SELECT id FROM entry WHERE path > ? AND path < ?",
-              row -> row.getLong(1),
-              path + "/",
-              path + "0")
+    if (change.getMove() != 0 && entry.getKind() == FileEntry.Kind.REMOVED) {
+      rename(path, Manifest.detached(change.getMove()));
+      return;
+    } else if (change.getMove() != 0) {
+      sql.query("SELECT id FROM entry WHERE path = ?", row -> row.getLong(1), path)
           .forEach(this::remove);
+      rename(Manifest.detached(change.getMove()), path);
+    }
+    if (entry.getKind() != FileEntry.Kind.DIRECTORY) {
+      removeBelow(path);
     }
     sql.update(
         "INSERT INTO entry(path, entry) VALUES(?1, ?2) ON CONFLICT DO UPDATE SET entry = ?2",
@@ -194,8 +206,24 @@ public final class BackupFile implements AutoCloseable {
       remove(id);
     } else {
       truncate(id, FileBlocks.count(entry));
-      change.getBlocksList().forEach(block -> put(id, block.getNumber(), block.getData()));
+      change
+          .getBlocksList()
+          .forEach(block -> put(id, block.getNumber(), FileBlocks.hash(block), block.getData()));
     }
+  }
+
+  private void rename(String from, String to) {
+    sql.update("UPDATE entry SET path = ? WHERE path = ?", to, from);
+  }
+
+  /** '0' follows '/'. */
+  private void removeBelow(String path) {
+    sql.query(
+            "SELECT id FROM entry WHERE path > ? AND path < ?",
+            row -> row.getLong(1),
+            path + "/",
+            path + "0")
+        .forEach(this::remove);
   }
 
   private void remove(long id) {
@@ -208,8 +236,8 @@ public final class BackupFile implements AutoCloseable {
     sql.update("DELETE FROM missing WHERE entry = ? AND number >= ?", id, blocks);
   }
 
-  void put(long id, long number, ByteString data) {
-    sql.update("REPLACE INTO block VALUES(?, ?, ?, ?)", id, number, FileBlocks.hash(data), data);
+  void put(long id, long number, ByteString hash, ByteString data) {
+    sql.update("REPLACE INTO block VALUES(?, ?, ?, ?)", id, number, hash, data);
     sql.update("DELETE FROM missing WHERE entry = ? AND number = ?", id, number);
   }
 
@@ -245,19 +273,26 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  /** Fails unless the block is there, with its length and hash. */
+  /** Fails unless the block is there, with its length and hash. Empty for a hole. */
   byte[] block(Item item, long number) throws IOException {
     FileEntry entry = item.entry();
     long length = Math.min(entry.getBlockSize(), entry.getLength() - number * entry.getBlockSize());
     return sql
         .query(
-            "SELECT hash, data FROM block WHERE entry = ? AND number = ? AND length(data) = ?",
+            "SELECT hash, data FROM block WHERE entry = ? AND number = ? AND length(data) IN (?, 0)",
             row -> Map.entry(ByteString.copyFrom(row.getBytes(1)), row.getBytes(2)),
             item.id(),
             number,
             length)
         .stream()
-        .filter(block -> block.getKey().equals(FileBlocks.hash(block.getValue())))
+        .filter(
+            block ->
+                block
+                    .getKey()
+                    .equals(
+                        block.getValue().length == 0
+                            ? FileBlocks.ZEROS_HASH
+                            : FileBlocks.hash(block.getValue())))
         .findAny()
         .orElseThrow(() -> damaged(entry.getPath()))
         .getValue();
@@ -270,6 +305,9 @@ public final class BackupFile implements AutoCloseable {
         items ->
             format =
                 items.stream().anyMatch(item -> item.entry().hasOwner()) ? WITH_OWNERS : format);
+    if (sql.number("SELECT EXISTS(SELECT 1 FROM block WHERE length(data) = 0)") == 1) {
+      format = WITH_HOLES;
+    }
     sql.execute("PRAGMA user_version=" + format);
     HashStream64 digest = Hashing.xxh3_64().hashStream();
     Contents contents = readAll(time, digest);
@@ -320,7 +358,7 @@ public final class BackupFile implements AutoCloseable {
   }
 
   private void putOwner(HashStream64 digest, FileEntry entry) {
-    if (format == WITH_OWNERS) {
+    if (format >= WITH_OWNERS) {
       FileOwner owner = entry.getOwner();
       digest
           .putString(owner.getUser())

@@ -64,11 +64,16 @@ final class BlockFetcher {
   /** Empty unless the last answer had the block; the next call then asks for it. */
   Optional<ByteString> take(FileEntry entry, Manifest.Missing block) {
     ByteString data = received.get(block.hash());
-    if (data == null && wantedBytes < MOST_BYTES && wantedBlocks < MOST_BLOCKS) {
+    if (data == null && !isFull()) {
       wantedBytes += want(wanted, entry, block.number(), block.hash());
       wantedBlocks++;
     }
     return Optional.ofNullable(data);
+  }
+
+  /** Whether the next call can ask for no further block. */
+  boolean isFull() {
+    return wantedBytes >= MOST_BYTES || wantedBlocks >= MOST_BLOCKS;
   }
 
   /** Adds a block to a request; returns its size at most. */
@@ -127,7 +132,7 @@ final class BlockFetcher {
 
   private static FileContent open(FileTree tree, FileEntry entry) throws IOException {
     return DatabaseFiles.hasSidecarPages(tree, entry.getPath())
-        ? DatabaseImage.open(tree, entry.getPath(), Optional.empty(), false)
+        ? DatabaseImage.open(tree, entry.getPath(), DatabaseImage.Known.NOTHING, false)
         : FileContent.plain(
             tree.resolve(entry.getPath()),
             Math.min(entry.getBlockSize(), FileBlocks.FILE_BLOCK_BYTES));

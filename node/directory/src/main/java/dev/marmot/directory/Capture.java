@@ -57,6 +57,9 @@ final class Capture {
   /** Those of them whose last read has failed. No cut is sent with any. */
   private final Set<String> invalid = new HashSet<>();
 
+  /** Those that were created, removed or renamed since the last round. */
+  private final Set<String> named = new HashSet<>();
+
   private final Map<String, Verification> rereads = new HashMap<>();
   private Attempt attempt = new Attempt(0);
   private long resumedAt;
@@ -86,6 +89,11 @@ final class Capture {
     this.tree = parts.tree();
     this.manifest = parts.manifest();
     this.reader = new PathReader(parts);
+    manifest.databases().forEach(item -> due.add(item.path())); // so that their pages are tracked
+  }
+
+  void close() {
+    reader.close();
   }
 
   /** Whether a cut might have something. */
@@ -194,6 +202,7 @@ final class Capture {
       due.addAll(reader.commitsPending());
     }
     due.addAll(reader.mapped());
+    detachRenamed(cut);
     List<String> paths = new ArrayList<>();
     List<String> others = new ArrayList<>();
     for (String path : due) {
@@ -216,6 +225,22 @@ final class Capture {
             && paths.containsAll(due)
             && manifest.is(paths.get(0), FileEntry.Kind.DATABASE);
     return due.isEmpty() || (oneDatabase && invalid.isEmpty());
+  }
+
+  private void detachRenamed(CutWriter cut) throws IOException {
+    if (named.size() > 1 && parts.host().knowsReferences()) {
+      for (Map.Entry<String, String> pair : Renames.among(named, tree, manifest).entrySet()) {
+        String source = pair.getValue();
+        tree.checkRemoval(source);
+        if (manifest.is(source, FileEntry.Kind.DATABASE)) {
+          DatabaseFiles.SUFFIXES.forEach(suffix -> due.add(source + suffix));
+        }
+        cut.detach(source, pair.getKey());
+        due.add(source);
+        due.add(pair.getKey());
+      }
+    }
+    named.clear();
   }
 
   private void read(String path, CutWriter cut) throws IOException {
@@ -254,6 +279,12 @@ final class Capture {
     TreeWatcher.Events events = parts.watcher().drain();
     Set<String> changed = ChangedPaths.of(events, tree, manifest);
     invalid.addAll(reader.check(events));
+    for (String path : List.copyOf(changed)) {
+      if (!events.has(path, Inotify.ATTRIBUTES) && reader.awaitsCommit(path)) {
+        changed.remove(path);
+      }
+    }
+    changed.stream().filter(path -> events.has(path, Inotify.NAMED)).forEach(named::add);
     due.addAll(invalid);
     due.addAll(changed);
     return changed;

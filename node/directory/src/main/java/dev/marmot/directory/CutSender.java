@@ -41,7 +41,8 @@ final class CutSender {
 
   private record Proposal(int shard, CompletableFuture<LogPosition> result) {}
 
-  CutSender(ReplicaParts parts, PieceWriter written, Optional<FileEntry> top, long id)
+  CutSender(
+      ReplicaParts parts, PieceWriter written, Optional<FileEntry> top, long id, boolean seeding)
       throws IOException {
     DirectoryState state = parts.manifest().state();
     this.parts = parts;
@@ -51,7 +52,8 @@ final class CutSender {
             .setNumber(state.getCuts() + 1)
             .setNode(parts.options().self())
             .setMillis(System.currentTimeMillis())
-            .setId(id);
+            .setId(id)
+            .setSeeding(seeding);
     top.ifPresent(cut::setTop);
     this.turn = Math.floorMod(state.getCuts(), Short.MAX_VALUE);
     if (written.isOnePiece()) {
@@ -103,6 +105,7 @@ final class CutSender {
     } else if (hasFailed(proposal.result())) {
       unsent.add(piece);
     } else {
+      parts.counts().sentPieces.increment();
       cut.getPiecesBuilder(piece)
           .setShard(proposal.shard())
           .setIndex(proposal.result().join().index());

@@ -6,23 +6,56 @@ import dev.marmot.proto.v1.FileBlock;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 
 /** A cut that is being made. Its changes enter the manifest in one open transaction. */
 final class CutWriter implements Closeable {
-  /** The places of the pieces must fit one entry of the order log. */
-  static final long MOST_BYTES = 16L << 30;
+  /** Of a cluster's first files, the Raft logs carry so much. The standbys fetch the rest. */
+  private static final long FIRST_BYTES = 16 << 20;
 
-  static final long MOST_PATHS = 500_000;
+  private final DirectoryHost host;
 
   private final Manifest manifest;
   private final PieceWriter pieces;
   private boolean removedDatabase;
   private long largestId;
 
-  CutWriter(Manifest manifest, Path home) {
-    this.manifest = manifest;
-    this.pieces = new PieceWriter(home.resolve("cut"));
+  private boolean lacksData;
+  private int moves;
+
+  /** For the new path of each detached file, the number of its rename. */
+  private final Map<String, Integer> detached = new HashMap<>();
+
+  CutWriter(ReplicaParts parts) {
+    this.host = parts.host();
+    this.manifest = parts.manifest();
+    this.pieces = new PieceWriter(parts.options().home().resolve("cut"));
+  }
+
+  /** Removes a file, but keeps its blocks for another path. */
+  void detach(String from, String to) throws IOException {
+    removedDatabase |= manifest.has(FileEntry.Kind.DATABASE);
+    detached.put(to, ++moves);
+    move(Manifest.removal(from), moves);
+  }
+
+  /** Returns whether a detached file has got this path, whose parent is in the manifest. */
+  boolean attach(String path) throws IOException {
+    Integer move = detached.remove(path);
+    if (move != null) {
+      move(
+          manifest.find(Manifest.detached(move)).orElseThrow().entry().toBuilder()
+              .setPath(path)
+              .build(),
+          move);
+    }
+    return move != null;
+  }
+
+  private void move(FileEntry entry, int move) throws IOException {
+    pieces.add(entry, move);
+    manifest.move(entry, move, Manifest.Status.RESTORED);
   }
 
   /** Returns the id of its row. */
@@ -37,28 +70,35 @@ final class CutWriter implements Closeable {
   }
 
   /** Adds a block to the last entry. */
-  void put(long id, long number, byte[] data, ByteString hash) throws IOException {
-    pieces.add(
-        FileBlock.newBuilder()
-            .setNumber(number)
-            .setData(UnsafeByteOperations.unsafeWrap(data))
-            .build());
+  void put(long id, long number, ByteString data, ByteString hash) throws IOException {
+    FileBlock.Builder block = FileBlock.newBuilder().setNumber(number);
+    boolean fetched = manifest.state().getCuts() == 0 && pieces.bytes() > FIRST_BYTES;
+    if ((fetched || hash.equals(FileBlocks.ZEROS_HASH)) && (lacksData || host.knowsReferences())) {
+      block.setHash(hash);
+      lacksData |= fetched;
+    } else {
+      block.setData(UnsafeByteOperations.unsafeWrap(data.toByteArray()));
+    }
+    pieces.add(block.build());
     manifest.capture(id, number, hash);
-    if (pieces.bytes() > MOST_BYTES) {
-      throw new IOException(tooLarge("what has changed at once"));
+    if (pieces.bytes() > DirectoryLimits.CUT_BYTES) {
+      throw new IOException(
+          DirectoryLimits.tooLarge("what has changed at once", DirectoryLimits.CUT_BYTES));
     }
   }
 
-  static String tooLarge(String what) {
-    return "%s exceeds the limit of %d GiB; add large files to --exclude, or keep them elsewhere"
-        .formatted(what, MOST_BYTES >> 30);
+  /** Whether only this node has some of its blocks. */
+  boolean lacksData() {
+    return lacksData;
   }
 
-  void checkPaths() throws IOException {
-    if (largestId > MOST_PATHS && manifest.entries() > MOST_PATHS) {
-      throw new IOException(
-          "it exceeds the limit of %,d files and directories; add some to --exclude"
-              .formatted(MOST_PATHS));
+  /** Call after the last change. */
+  void finish() throws IOException {
+    if (moves > 0) {
+      manifest.dropDetached();
+    }
+    if (largestId > DirectoryLimits.PATHS && manifest.entries() > DirectoryLimits.PATHS) {
+      throw new IOException(DirectoryLimits.tooMany("it exceeds"));
     }
   }
 

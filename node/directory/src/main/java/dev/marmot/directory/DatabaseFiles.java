@@ -1,10 +1,12 @@
 package dev.marmot.directory;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -32,12 +34,12 @@ final class DatabaseFiles {
   private static final Logger log = LoggerFactory.getLogger(DatabaseFiles.class);
   static final ByteString MAGIC = ByteString.copyFromUtf8("SQLite format 3\0");
 
-  private static final int HEADER_BYTES = 20;
+  private static final int HEADER_BYTES = 28;
 
   private DatabaseFiles() {}
 
   /** The first bytes of a database. Immutable. */
-  record Header(int pageSize, boolean usesWal) {
+  record Header(int pageSize, boolean usesWal, int changeCounter) {
     static Optional<Header> read(FileChannel file) throws IOException {
       ByteBuffer bytes = FileBlocks.read(file, 0, HEADER_BYTES);
       int stored = Short.toUnsignedInt(bytes.getShort(16));
@@ -45,19 +47,23 @@ final class DatabaseFiles {
       return bytes.slice(0, MAGIC.size()).equals(MAGIC.asReadOnlyByteBuffer())
               && size >= 512
               && Integer.bitCount(size) == 1
-          ? Optional.of(new Header(size, bytes.get(19) == 2))
+          ? Optional.of(new Header(size, bytes.get(19) == 2, bytes.getInt(24)))
           : Optional.empty();
     }
   }
 
   static boolean isDatabase(FileTree tree, String path) throws IOException {
+    return header(tree, path).isPresent();
+  }
+
+  static Optional<Header> header(FileTree tree, String path) throws IOException {
     try (FileChannel file =
         tree.is(path, FileStat.Type.FILE)
             ? FileChannel.open(tree.resolve(path), LinkOption.NOFOLLOW_LINKS)
             : null) {
-      return file != null && Header.read(file).isPresent();
+      return file == null ? Optional.empty() : Header.read(file);
     } catch (NoSuchFileException | AccessDeniedException e) {
-      return false; // reading it as any other file reports that
+      return Optional.empty(); // reading it as any other file reports that
     }
   }
 
@@ -139,6 +145,22 @@ final class DatabaseFiles {
           .log("SQLite cannot recover a database");
     }
     return !hasSidecarPages(tree, path);
+  }
+
+  /**
+   * Only for sidecars that hold no pages, but would belong to other ones afterwards. Returns
+   * whether there was one.
+   */
+  @CanIgnoreReturnValue
+  static boolean deleteSidecars(FileTree tree, String path) throws IOException {
+    boolean deleted = false;
+    for (String suffix : isDatabase(tree, path) ? SUFFIXES : List.<String>of()) {
+      if (tree.is(path + suffix, FileStat.Type.FILE)) {
+        Files.delete(tree.resolve(path + suffix));
+        deleted = true;
+      }
+    }
+    return deleted;
   }
 
   /** The driver would take what follows a question mark in a plain path for options. */

@@ -7,9 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.LinkOption;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -43,13 +41,18 @@ final class DatabaseImage implements FileContent {
   private @Nullable WalIndex index;
   private boolean commitPending;
 
-  /** The frames after {@link #older} that are not in the database file, by page. */
-  private Map<Integer, Integer> frames = Map.of();
+  private WalFile.@Nullable Frames frames;
+  private final PagePlaces journaled = new PagePlaces();
 
-  /** The frames up to this one are indexed only if a page is not in a later one. */
-  private int older;
-
-  private @Nullable BitSet changed;
+  /**
+   * What the caller knows already.
+   *
+   * @param frames those of an earlier image, which this one may extend
+   * @param atCommit whether no writer can have changed the file without a journal
+   */
+  record Known(WalFile.@Nullable Frames frames, boolean atCommit) {
+    static final Known NOTHING = new Known(null, false);
+  }
 
   private DatabaseImage(FileTree tree, String path) throws IOException {
     this.tree = tree;
@@ -59,16 +62,15 @@ final class DatabaseImage implements FileContent {
   }
 
   /**
-   * @param since the index of an earlier image, if the {@code -shm} file is still the same
    * @param lock whether to hold a reader's lock on the database, which can fail a writer that does
    *     not wait
    * @throws BusyDatabaseException if its files do not tell what the last commit is
    */
-  static DatabaseImage open(FileTree tree, String path, Optional<WalIndex> since, boolean lock)
+  static DatabaseImage open(FileTree tree, String path, Known known, boolean lock)
       throws IOException {
     DatabaseImage image = new DatabaseImage(tree, path);
     try {
-      image.fix(since, lock);
+      image.fix(known, lock);
       return image;
     } catch (IOException | RuntimeException e) {
       image.close();
@@ -89,7 +91,7 @@ final class DatabaseImage implements FileContent {
     return DatabaseFiles.Header.read(file).orElseThrow(() -> new BusyDatabaseException(path));
   }
 
-  private void fix(Optional<WalIndex> since, boolean lock) throws IOException {
+  private void fix(Known known, boolean lock) throws IOException {
     FileLocks database = opened(new FileLocks(tree.resolve(path), false));
     shared = lock && awaitShared(database, FileLocks.Range.SHARED);
     boolean hasJournal = tree.is(path + DatabaseFiles.JOURNAL, FileStat.Type.FILE);
@@ -103,9 +105,9 @@ final class DatabaseImage implements FileContent {
       if (live == null) {
         readUnindexed(log);
       } else {
-        readIndexed(log, live, since);
+        readIndexed(log, live, known.frames());
       }
-    } else if (!hasJournal && !header().usesWal()) {
+    } else if (!hasJournal && !known.atCommit() && !header().usesWal()) {
       locks = database;
       checkNoCommitUnderWay();
     }
@@ -165,48 +167,29 @@ final class DatabaseImage implements FileContent {
   private void readUnindexed(WalFile log) throws IOException {
     salts = log.salts();
     WalFile.Frames committed = log.committed();
-    frames = committed.newest;
+    frames = committed;
     length = committed.commits > 0 ? (long) committed.pages * pageSize : file.size();
   }
 
   /** Frames that a checkpoint has copied are read from the database file. */
-  private void readIndexed(WalFile log, WalIndex live, Optional<WalIndex> since)
+  private void readIndexed(WalFile log, WalIndex live, WalFile.@Nullable Frames earlier)
       throws IOException {
     index = live;
     length = live.frames() > 0 ? (long) live.pages() * pageSize : file.size();
     commitPending = log.isAheadOf(live);
-    older = live.frames();
-    if (since.isPresent()) {
-      findChanges(log, live, since.get());
+    int copied = Math.min(live.checkpointed(), live.frames());
+    WalFile.Frames found =
+        earlier != null
+                && earlier.salts == live.salts()
+                && earlier.after <= copied
+                && earlier.last <= live.frames()
+            ? earlier
+            : new WalFile.Frames(live.salts(), copied);
+    log.extend(found, live.frames());
+    if (found.last != live.frames()) {
+      throw new BusyDatabaseException(path); // the log does not belong to the index any more
     }
-  }
-
-  /**
-   * A restart leaves the former frames in place until new ones overwrite them. The frames that are
-   * found are all there were if they hold as many commits as the index has counted.
-   */
-  private void findChanges(WalFile log, WalIndex live, WalIndex since) throws IOException {
-    boolean restarted = live.salts() != since.salts();
-    int from = restarted ? 0 : since.frames();
-    WalFile.Frames recent = log.frames(live.salts(), from, live.frames());
-    WalFile.Frames former =
-        restarted && since.frames() > 0
-            ? log.frames(since.salts(), since.frames(), Integer.MAX_VALUE)
-            : new WalFile.Frames();
-    if (recent.last != live.frames()
-        || former.commits + recent.commits != live.commits() - since.commits()) {
-      return;
-    }
-    BitSet blocks = new BitSet();
-    for (WalFile.Frames part : List.of(former, recent)) {
-      part.newest.keySet().forEach(page -> blocks.set(page - 1));
-      if (part.fewestPages < blocks()) {
-        blocks.set(part.fewestPages, (int) blocks()); // a free page can return without a frame
-      }
-    }
-    changed = blocks;
-    frames = recent.newest;
-    older = from;
+    frames = found;
   }
 
   @Override
@@ -222,38 +205,40 @@ final class DatabaseImage implements FileContent {
   @Override
   public void read(long first, ByteBuffer into) throws IOException {
     FileBlocks.fill(file, first * pageSize, into);
+    if (journal != null) { // afterwards, because SQLite journals a page before it overwrites it
+      journal.readMore(false, (page, offset, content) -> journaled.put(page, offset));
+    }
     int page = (int) first + 1;
     for (int at = 0; at + pageSize <= into.limit(); at += pageSize, page++) {
-      if (journal != null && journal.offsets().containsKey(page)) {
-        FileBlocks.fill(
-            journal.file(),
-            Objects.requireNonNull(journal.offsets().get(page)),
-            into.slice(at, pageSize));
-      } else if (wal != null && frameOf(page) > (index == null ? 0 : index.checkpointed())) {
-        wal.readPage(frameOf(page), into.slice(at, pageSize));
+      int frame = frames == null ? 0 : (int) frames.newest.get(page);
+      if (journal != null && journaled.get(page) > 0) {
+        FileBlocks.fill(journal.file(), journaled.get(page), into.slice(at, pageSize));
+      } else if (wal != null && frame > (index == null ? 0 : index.checkpointed())) {
+        wal.readPage(frame, into.slice(at, pageSize));
       }
     }
   }
 
-  private int frameOf(int page) throws IOException {
-    if (wal != null && index != null && older > index.checkpointed() && !frames.containsKey(page)) {
-      WalFile.Frames earlier = wal.frames(index.salts(), index.checkpointed(), older);
-      if (earlier.last != older) {
-        throw new BusyDatabaseException(path); // the log does not belong to the index any more
-      }
-      earlier.newest.putAll(frames);
-      frames = earlier.newest;
-      older = 0;
+  /** Where it reads pages in the log; null without one. */
+  WalFile.@Nullable Frames frames() {
+    return frames;
+  }
+
+  /** The blocks that it reads in the journal. Ask after the last read. */
+  BlockSet journaled() {
+    return journaled.blocks();
+  }
+
+  /** Identifies the open transaction that follows its commit, as far as a sidecar shows one. */
+  Optional<List<Long>> transaction() {
+    if (journal != null) {
+      return commitPending ? Optional.empty() : Optional.of(List.of((long) journal.nonce()));
     }
-    return frames.getOrDefault(page, 0);
+    return index()
+        .filter(live -> commitPending)
+        .map(live -> List.of(live.salts(), (long) live.frames()));
   }
 
-  /** The blocks that may differ from the earlier image, below its length; empty if any may. */
-  Optional<BitSet> changed() {
-    return Optional.ofNullable(changed);
-  }
-
-  /** What a later image can find its changes by. */
   Optional<WalIndex> index() {
     return Optional.ofNullable(index);
   }
@@ -263,18 +248,27 @@ final class DatabaseImage implements FileContent {
     return commitPending;
   }
 
-  /** Whether locks have kept SQLite from writing the database file. Ask after the last read. */
-  boolean isLocked() throws IOException {
+  /**
+   * Whether the events of SQLite's writes leave it valid: locks have kept SQLite from writing, or
+   * the journal has all that it wrote. Ask after the last read.
+   */
+  boolean isProtected() throws IOException {
+    return (journal != null && !commitPending) || isLocked();
+  }
+
+  private boolean isLocked() throws IOException {
     return shared && (index != null || tree.stat(path + DatabaseFiles.WAL).isEmpty());
   }
 
   /** False if the pages are known to be invalid. Ask after the last read. */
   boolean isUndisturbed() throws IOException {
     checkNoCommitUnderWay();
-    if (journal != null && !journal.isUnchanged()) {
+    if (journal != null
+        && !(journal.isUnchanged()
+            && RollbackJournal.nonceOf(open(path + DatabaseFiles.JOURNAL)) == journal.nonce())) {
       return false;
     }
-    return isLocked()
+    return isProtected()
         || (isLogUndisturbed() && tree.stat(path).filter(now -> now.stamp() == stamp).isPresent());
   }
 

@@ -28,11 +28,8 @@ public record DirectoryDoctor(
   public static DirectoryDoctor examine(Path root, Exclusions excluded) throws IOException {
     Walk walk = new Walk(new FileTree(root, excluded));
     walk.visit(FileTree.TOP);
-    if (walk.paths > CutWriter.MOST_PATHS) {
-      walk.tree.uncopied(
-          ".", "it has more than %,d paths; add some to --exclude".formatted(CutWriter.MOST_PATHS));
-    } else if (walk.bytes > CutWriter.MOST_BYTES) {
-      walk.tree.uncopied(".", CutWriter.tooLarge("as the first files of a cluster, it"));
+    if (walk.paths > DirectoryLimits.PATHS) {
+      walk.tree.uncopied(".", DirectoryLimits.tooMany("it exceeds"));
     }
     return new DirectoryDoctor(
         walk.files, walk.databases, walk.bytes, walk.tree.uncopied(), walk.slow);
@@ -64,7 +61,7 @@ public record DirectoryDoctor(
             }
           }
           case LINK -> tree.checkLink(path);
-          case FILE -> visitFile(path, stat.orElseThrow().length());
+          case FILE -> visitFile(path, stat.orElseThrow());
           case OTHER -> {
             return;
           }
@@ -80,20 +77,21 @@ public record DirectoryDoctor(
       }
     }
 
-    private void visitFile(String path, long length) throws IOException {
+    private void visitFile(String path, FileStat stat) throws IOException {
+      long length = stat.length();
       if (DatabaseFiles.isSidecar(tree, path)) {
         return;
       }
       files++;
       bytes += length;
 
-      if (length > CutWriter.MOST_BYTES) {
-        tree.uncopied(path, CutWriter.tooLarge("it"));
+      if (length > DirectoryLimits.FILE_BYTES) {
+        tree.uncopied(path, DirectoryLimits.tooLarge("it", DirectoryLimits.FILE_BYTES));
       }
       try (FileChannel file = FileChannel.open(tree.resolve(path), LinkOption.NOFOLLOW_LINKS)) {
         Optional<DatabaseFiles.Header> header = DatabaseFiles.Header.read(file);
         databases += header.isPresent() ? 1 : 0;
-        if (length >= PathReader.LARGE_BYTES && header.filter(it -> !it.usesWal()).isPresent()) {
+        if (length >= PathReader.LARGE_BYTES && header.isPresent() && stat.links() > 1) {
           slow.add(path);
         }
       }

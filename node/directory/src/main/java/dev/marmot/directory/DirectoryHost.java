@@ -29,6 +29,9 @@ public interface DirectoryHost {
   /** Whether all members know owners. */
   boolean replicatesOwners();
 
+  /** Whether all members know renames, and blocks without data. */
+  boolean knowsReferences();
+
   /** Whether its options and its vote let this node be the primary. */
   boolean isEligible();
 }

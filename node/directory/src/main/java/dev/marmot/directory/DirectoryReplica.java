@@ -52,6 +52,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private final UnseenFiles aside;
   private final Owners owners;
   private final FormerExclusions formerlyExcluded;
+  private final WorkCounts counts = new WorkCounts();
   private final LogRetention retention = new LogRetention();
   private final Queue<Runnable> requests = new ConcurrentLinkedQueue<>();
   private final Queue<Awaited> awaited = new ConcurrentLinkedQueue<>();
@@ -65,6 +66,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private @Nullable Roles roles;
   private @Nullable ManifestExport export;
   private @Nullable Verification verification;
+  private List<String> nearLimits = List.of();
   private long statusAt;
   private long countedAt = Long.MIN_VALUE;
 
@@ -184,7 +186,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     }
     if (roles == null) {
       ReplicaParts parts =
-          new ReplicaParts(options, node, tree, manifest, watcher, owners, formerlyExcluded, wake);
+          new ReplicaParts(
+              options, node, tree, manifest, watcher, owners, formerlyExcluded, counts, wake);
       roles = new Roles(parts, aside, retention);
       export = new ManifestExport(parts);
     }
@@ -238,11 +241,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         || !problem.equals(last.problem())
         || !present.shortage().equals(last.shortage())) {
       statusAt = options.now() + STATUS_MILLIS;
-      warnings =
-          Stream.of(aside.warning().stream(), present.warnings(), tree.warnings())
-              .flatMap(Function.identity())
-              .limit(MOST_WARNINGS)
-              .toList();
+
       if (countedAt != state.getCuts() || totals.getMissingBytes() > 0 || problem.isPresent()) {
         countedAt = state.getCuts();
         totals =
@@ -251,7 +250,19 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
                 .setPath(totals.getPath())
                 .setRaftDirectory(totals.getRaftDirectory())
                 .build();
+        nearLimits = DirectoryLimits.warnings(manifest);
       }
+      aside.count(options.now());
+      totals = totals.toBuilder().setSetAsideBytes(aside.bytes()).build();
+      warnings =
+          Stream.of(
+                  aside.warning().stream(),
+                  nearLimits.stream(),
+                  present.warnings(),
+                  tree.warnings())
+              .flatMap(Function.identity())
+              .limit(MOST_WARNINGS)
+              .toList();
     }
     primary = present.primary();
     report = present.report();
@@ -266,11 +277,16 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
             present.shortage(),
             problem,
             warnings,
-            totals);
+            counts.addedTo(totals));
     awaited.removeIf(
         one ->
             one.reached().isDone()
                 || (one.position() <= position && one.reached().complete(position)));
+  }
+
+  /** Rises while a large change is read or sent, also within a step. */
+  public long progress() {
+    return counts.progress();
   }
 
   public DirectoryView view() {

@@ -17,5 +17,15 @@ public enum DirectoryRule {
   /** The application is paused if no round of a cut is without a change. */
   PAUSE_TO_SETTLE,
   /** Each round reads the databases again whose commit can become visible without an event. */
-  REREAD_PENDING_COMMITS
+  REREAD_PENDING_COMMITS,
+  /** A write to a database that no journal or checkpoint accounts for has all pages compared. */
+  ACCOUNT_FOR_WRITES,
+  /** The pages that a journaled part of the free list names count as changed. */
+  REUSED_FREE_PAGES,
+  /**
+   * After a restart of a write-ahead log, its frames must have all commits that the index counts.
+   */
+  COUNT_COMMITS,
+  /** The first primary serves only when a majority has fetched its files. */
+  SEED_BEFORE_SERVING
 }

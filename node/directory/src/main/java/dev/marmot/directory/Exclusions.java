@@ -18,6 +18,9 @@ public final class Exclusions {
   /** The name under which a standby prepares the copy that replaces a file. */
   static final String COPY = ".marmot-copy";
 
+  /** The folder in which a standby keeps the files that it is renaming. */
+  static final String MOVING = ".marmot-moving";
+
   private final List<String> patterns;
 
   private final List<PathMatcher> names = new ArrayList<>();
@@ -52,10 +55,20 @@ public final class Exclusions {
     }
   }
 
+  /**
+   * Matches a path. A wildcard stands for each character that a pattern, a list or a shell would
+   * interpret.
+   */
+  static String patternFor(String path) {
+    return "/" + path.replaceAll("[\\\\*?\\[\\]{},'\\s]", "?");
+  }
+
   /** Whether a path below the directory is excluded. */
   public boolean match(String path) {
     boolean found =
-        (path + "/").startsWith(LOST + "/") || ("/" + path + "/").contains("/" + COPY + "/");
+        (path + "/").startsWith(LOST + "/")
+            || ("/" + path + "/").contains("/" + COPY + "/")
+            || ("/" + path + "/").contains("/" + MOVING + "/");
     for (Path at = path.isEmpty() || patterns.isEmpty() ? null : Path.of(path);
         at != null && !found;
         at = at.getParent()) {

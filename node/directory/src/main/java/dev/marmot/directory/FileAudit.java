@@ -4,6 +4,8 @@ import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
 /** Compares a standby's paths with its manifest, and records the verdict there. */
@@ -13,6 +15,7 @@ final class FileAudit {
 
   static final int OWNER_READ_WRITE = 0600;
   private static final int OWNER_READ = 0400;
+  private static final int RANGE_BYTES = 1 << 20;
 
   private final FileTree tree;
   private final Manifest manifest;
@@ -20,12 +23,15 @@ final class FileAudit {
   private final FormerExclusions formerlyExcluded;
   private final BlockComparison comparison;
 
+  /** For large files, a block that has differed. It is compared first. */
+  private final Map<String, Long> differences = new HashMap<>();
+
   FileAudit(ReplicaParts parts) {
     this.tree = parts.tree();
     this.manifest = parts.manifest();
     this.owners = parts.owners();
     this.formerlyExcluded = parts.formerlyExcluded();
-    this.comparison = new BlockComparison(manifest);
+    this.comparison = new BlockComparison(parts);
   }
 
   /**
@@ -135,24 +141,64 @@ final class FileAudit {
               && (item.kind() == FileEntry.Kind.FILE
                   || stat.length() == 0
                   || DatabaseFiles.isDatabase(tree, item.path()))
-              && differingBlocks(item).isEmpty();
+              && !hasDifferingBlock(item);
       case OTHER -> false;
     };
   }
 
-  /** The blocks of an entry that the regular file at its path lacks. */
-  BitSet differingBlocks(Manifest.Item item) throws IOException {
-    try (FileContent file =
-        FileContent.plain(tree.resolve(item.path()), item.entry().getBlockSize())) {
-      BitSet differing = comparison.differing(file, item.id(), FileBlocks.count(item.entry()));
-      if (differing.get(0) && item.kind() == FileEntry.Kind.DATABASE) {
-        differing.set(
-            0,
-            !FileBlocks.hash(StandbyReaders.unmarked(file.read(0)))
-                .equals(manifest.hash(item.id(), 0)));
-      }
-      return differing;
+  /** Stops at the first one. It begins at both ends, where a database changes most. */
+  private boolean hasDifferingBlock(Manifest.Item item) throws IOException {
+    long blocks = FileBlocks.count(item.entry());
+    int range = RANGE_BYTES / item.entry().getBlockSize();
+    long ranges = FileBlocks.count(blocks, range);
+    if (stillDiffers(item)) {
+      return true;
     }
+    try (FileContent file = open(item)) {
+      for (long i = 0; i < ranges; i++) {
+        long from = Math.floorMod(i - 1, ranges) * range;
+        long block =
+            differingBlocks(item, file, from, Math.min(blocks, from + range)).nextSetBit(0);
+        if (block >= 0) {
+          if (ranges > 1) {
+            differences.put(item.path(), block);
+          }
+          return true;
+        }
+      }
+    }
+    differences.remove(item.path());
+    return false;
+  }
+
+  /** True only if a block of the regular file differs; it reads at most one. */
+  boolean stillDiffers(Manifest.Item item) throws IOException {
+    long block = differences.getOrDefault(item.path(), Long.MAX_VALUE);
+    try (FileContent file = block < FileBlocks.count(item.entry()) ? open(item) : null) {
+      return file != null && !differingBlocks(item, file, block, block + 1).isEmpty();
+    }
+  }
+
+  FileContent open(Manifest.Item item) throws IOException {
+    return FileContent.plain(tree.resolve(item.path()), item.entry().getBlockSize());
+  }
+
+  /** The blocks of an entry that a file lacks. */
+  BitSet differingBlocks(Manifest.Item item, FileContent file) throws IOException {
+    differences.remove(item.path());
+    return differingBlocks(item, file, 0, FileBlocks.count(item.entry()));
+  }
+
+  private BitSet differingBlocks(Manifest.Item item, FileContent file, long from, long to)
+      throws IOException {
+    BitSet differing = comparison.differing(file, item.id(), from, to);
+    if (differing.get(0) && item.kind() == FileEntry.Kind.DATABASE) {
+      differing.set(
+          0,
+          !FileBlocks.hash(StandbyReaders.unmarked(file.read(0)))
+              .equals(manifest.hash(item.id(), 0)));
+    }
+    return differing;
   }
 
   /** A stamp vouches for the content also after a power loss, so the file is synced first. */

@@ -4,6 +4,7 @@ import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.proto.v1.FileBlock;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,6 +15,11 @@ import java.util.Arrays;
 final class FileBlocks {
   /** Of files other than databases, whose blocks are their pages. */
   static final int FILE_BLOCK_BYTES = 64 << 10;
+
+  static final ByteString ZEROS = ByteString.copyFrom(new byte[FILE_BLOCK_BYTES]);
+
+  /** A block with this hash needs no data. */
+  static final ByteString ZEROS_HASH = hash(ZEROS);
 
   private FileBlocks() {}
 
@@ -27,6 +33,10 @@ final class FileBlocks {
 
   static ByteString hash(ByteString data) {
     return hash(data.toByteArray());
+  }
+
+  static ByteString hash(FileBlock block) {
+    return block.getHash().isEmpty() ? hash(block.getData()) : block.getHash();
   }
 
   static ByteString bytes(HashValue128 hash) {

@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /** The blocks of an open file. */
 interface FileContent extends Closeable {
@@ -24,6 +23,11 @@ interface FileContent extends Closeable {
     return block.array();
   }
 
+  /** The blocks from one up to before the result are whole, and known to be zeros. */
+  default long endOfHole(long number) throws IOException {
+    return number;
+  }
+
   default long blocks() {
     return FileBlocks.count(length(), blockSize());
   }
@@ -35,18 +39,24 @@ interface FileContent extends Closeable {
   /** The pages of a database at a commit, or the bytes of any other file. */
   static FileContent open(FileTree tree, String path) throws IOException {
     return DatabaseFiles.isDatabase(tree, path)
-        ? DatabaseImage.open(tree, path, Optional.empty(), false)
+        ? DatabaseImage.open(tree, path, DatabaseImage.Known.NOTHING, false)
         : plain(tree.resolve(path), FileBlocks.FILE_BLOCK_BYTES);
   }
 
   /** The bytes of a file, whatever it holds. */
   static FileContent plain(Path path, int blockSize) throws IOException {
     FileChannel file = FileChannel.open(path, LinkOption.NOFOLLOW_LINKS);
-    return new Plain(file, file.size(), blockSize);
+    return new Plain(path, file, file.size(), blockSize);
   }
 
   /** Its length is that at the moment of opening. */
-  record Plain(FileChannel file, long length, int blockSize) implements FileContent {
+  record Plain(Path path, FileChannel file, long length, int blockSize) implements FileContent {
+    @Override
+    public long endOfHole(long number) throws IOException {
+      return Math.max(
+          number, Math.min(length, SparseFiles.endOfHole(path, number * blockSize)) / blockSize);
+    }
+
     @Override
     public void read(long first, ByteBuffer into) throws IOException {
       FileBlocks.fill(file, first * blockSize, into);

@@ -25,6 +25,8 @@ final class FileLocks implements Closeable {
   enum Range {
     /** Of a database: a writer holds it to keep new readers out. */
     PENDING(0x40000000, 1),
+    /** Of a database with a rollback journal: held throughout a write transaction. */
+    RESERVED(0x40000001, 1),
     /** Of a database: shared by readers, and exclusive while the file is written. */
     SHARED(0x40000002, 510),
     /** Of an index: a checkpoint needs it exclusively to write the database. */

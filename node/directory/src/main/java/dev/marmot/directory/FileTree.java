@@ -79,6 +79,12 @@ final class FileTree {
     return volumes.values();
   }
 
+  /** That of the file system of a path. */
+  String volumeOf(String path) throws IOException {
+    String top = volumes.getOrDefault(device(path), TOP);
+    return isDirectory(top) ? top : TOP;
+  }
+
   private Object device(String directory) throws IOException {
     return Files.getAttribute(resolve(directory), "unix:dev");
   }

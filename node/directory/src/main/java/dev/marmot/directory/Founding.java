@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.DirectoryReport;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -44,12 +45,17 @@ final class Founding {
   }
 
   void step() throws IOException {
-    if (!own.getScanned() || parts.watcher().hasEvents()) {
+    SortedMap<Integer, DirectoryReport> all = new TreeMap<>(survey.reports());
+    boolean compared =
+        parts.options().seed() == 0
+            && all.values().stream().anyMatch(other -> other.getFiles() > 0);
+    if (!own.getScanned()
+        || parts.watcher().hasEvents()
+        || (compared && own.getDigest().isEmpty())) {
       own = DirectoryReport.getDefaultInstance();
       parts.watcher().rescan();
-      own = scan(parts.watcher().drain().paths());
+      own = scan(parts.watcher().drain().paths(), compared);
     }
-    SortedMap<Integer, DirectoryReport> all = new TreeMap<>(survey.reports());
     all.put(parts.options().self(), own);
     verdict = decide(parts.options().self(), parts.host().otherServers(), all);
   }
@@ -62,7 +68,8 @@ final class Founding {
     return verdict;
   }
 
-  private DirectoryReport scan(Set<String> paths) throws IOException {
+  /** It reads the content only if another node has files too. */
+  private DirectoryReport scan(Set<String> paths, boolean compared) throws IOException {
     FileTree tree = parts.tree();
     HashStream128 digest = Hashing.xxh3_128().hashStream();
     long files = 0;
@@ -71,14 +78,16 @@ final class Founding {
         digest.putString(path).putString(tree.target(path));
         files++;
       } else if (tree.is(path, FileStat.Type.FILE) && !DatabaseFiles.isSidecar(tree, path)) {
-        hashContent(digest.putString(path), path);
+        if (compared) {
+          hashContent(digest.putString(path), path);
+        }
         files++;
       }
     }
     return DirectoryReport.newBuilder()
         .setScanned(true)
         .setFiles(files)
-        .setDigest(FileBlocks.bytes(digest.get()))
+        .setDigest(compared ? FileBlocks.bytes(digest.get()) : ByteString.EMPTY)
         .setSeed(parts.options().seed())
         .build();
   }
@@ -123,6 +132,10 @@ final class Founding {
     SortedMap<Integer, DirectoryReport> filled = new TreeMap<>(all);
     filled.values().removeIf(report -> report.getFiles() == 0);
     if (seeds.isEmpty()
+        && filled.size() > 1
+        && filled.values().stream().anyMatch(report -> report.getDigest().isEmpty())) {
+      return Verdict.waiting("the nodes are comparing their directories");
+    } else if (seeds.isEmpty()
         && filled.values().stream().map(DirectoryReport::getDigest).distinct().count() > 1) {
       return Verdict.stuck(
           "the directories differ (%s); choose one, and restart any node with --seed-from and its id; the other nodes then set their files aside"

@@ -9,6 +9,8 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Keeps large uploads and logs from lengthening a pause. The rounds of a cut read only the end of a
@@ -18,6 +20,10 @@ import java.util.Set;
 final class GrowingFiles {
   private static final long LARGE_BYTES = 4 << 20;
 
+  private static final int WARNING_READS = 10;
+  private static final long WARNING_MILLIS = 300_000;
+
+  private final ReplicaParts parts;
   private final FileTree tree;
   private final Manifest manifest;
   private final BlockComparison comparison;
@@ -28,9 +34,15 @@ final class GrowingFiles {
   /** Those that turned out to change in place too. They are always read whole. */
   private final Set<String> rewritten = new HashSet<>();
 
-  GrowingFiles(FileTree tree, Manifest manifest, BlockComparison comparison) {
-    this.tree = tree;
-    this.manifest = manifest;
+  private final Map<String, Growth> growths = new TreeMap<>();
+
+  /** How often a file was read again without a long break, and when last. */
+  private record Growth(int reads, long millis) {}
+
+  GrowingFiles(ReplicaParts parts, BlockComparison comparison) {
+    this.parts = parts;
+    this.tree = parts.tree();
+    this.manifest = parts.manifest();
     this.comparison = comparison;
   }
 
@@ -39,10 +51,15 @@ final class GrowingFiles {
     String path = before.getPath();
     boolean begun = skipped.remove(path) != null;
     boolean grown = length > before.getLength() || (begun && length == before.getLength());
-    if (!grown
-        || before.getKind() != FileEntry.Kind.FILE
-        || before.getLength() < LARGE_BYTES
-        || rewritten.contains(path)) {
+    if (!grown || before.getKind() != FileEntry.Kind.FILE || before.getLength() < LARGE_BYTES) {
+      return 0;
+    } else if (!begun) {
+      growths.merge(
+          path,
+          new Growth(1, parts.now()),
+          (last, next) -> new Growth(last.reads() + 1, next.millis()));
+    }
+    if (rewritten.contains(path)) {
       return 0;
     }
     long blocks = FileBlocks.count(before) - 1;
@@ -54,6 +71,17 @@ final class GrowingFiles {
   void forget(String path) {
     skipped.remove(path);
     rewritten.remove(path);
+    growths.remove(path);
+  }
+
+  Stream<String> warnings() {
+    growths.values().removeIf(growth -> parts.now() - growth.millis() > WARNING_MILLIS);
+    return growths.entrySet().stream()
+        .filter(one -> one.getValue().reads() >= WARNING_READS)
+        .map(
+            one ->
+                "%s keeps growing and is read whole each time, which delays responses; if it is a log, add --exclude '%s' on all servers"
+                    .formatted(one.getKey(), Exclusions.patternFor(one.getKey())));
   }
 
   /** Compares what was skipped. Returns the paths that differ there. */
@@ -75,7 +103,7 @@ final class GrowingFiles {
       return false;
     }
     try (FileContent content = FileContent.plain(tree.resolve(path), FileBlocks.FILE_BLOCK_BYTES)) {
-      return comparison.differing(content, item.get().id(), blocks).isEmpty();
+      return comparison.differing(content, item.get().id(), 0, blocks).isEmpty();
     } catch (NoSuchFileException | AccessDeniedException e) {
       return false;
     }

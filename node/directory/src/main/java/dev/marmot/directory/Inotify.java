@@ -7,7 +7,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -25,12 +28,22 @@ final class Inotify implements Closeable {
   /** A file that was open for writing has been closed and unmapped. */
   static final int CLOSED = 0x8;
 
-  /** Renamed to another name, or deleted. */
-  static final int REMOVED = 0x40 | 0x200;
+  static final int CREATED = 0x100;
+  static final int DELETED = 0x200;
 
-  static final int NAMED = REMOVED | 0x80 | 0x100;
+  /** Renamed to another name, or deleted. */
+  static final int REMOVED = 0x40 | DELETED;
+
+  static final int NAMED = REMOVED | 0x80 | CREATED;
   static final int UNMOUNTED = 0x2000;
   static final int OVERFLOW = 0x4000;
+
+  /**
+   * An observer sees the files as they are now, which is later than its event. After the ends of so
+   * many batches, it has had the events in between.
+   */
+  static final int BATCHES = 2;
+
   private static final Logger log = LoggerFactory.getLogger(Inotify.class);
 
   /** IN_ONLYDIR, IN_DONT_FOLLOW and IN_EXCL_UNLINK. */
@@ -39,6 +52,7 @@ final class Inotify implements Closeable {
   private static final int POLLIN = 1;
   private static final int POLL_MILLIS = 1_000;
   private static final long GATHER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long URGENT_GATHER_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
   private static final int MAX_NAMES = 100_000;
 
   private final int descriptor;
@@ -46,6 +60,27 @@ final class Inotify implements Closeable {
       ByteBuffer.allocateDirect(64 << 10).order(ByteOrder.nativeOrder());
   private Map<Name, Integer> events = new HashMap<>();
   private boolean closed;
+  private final Map<Name, Subscription> subscriptions = new HashMap<>();
+
+  /** Those that wait for the end of the batch. */
+  private final Set<Observer> active = new HashSet<>();
+
+  private final Set<Observer> urgent = ConcurrentHashMap.newKeySet();
+
+  /** Gets the events of a database and its sidecars in their order, under this object's lock. */
+  interface Observer {
+    void event(String suffix, int kind);
+
+    /** The kernel's queue was emptied. Returns whether to say that again the next time. */
+    boolean batchEnded();
+
+    /** Whether its events must not be gathered. */
+    boolean isUrgent();
+
+    void close();
+  }
+
+  private record Subscription(Observer observer, String suffix) {}
 
   /** An entry of a watched directory; the empty name is the directory itself. Immutable. */
   record Name(int watch, String name) {}
@@ -84,15 +119,53 @@ final class Inotify implements Closeable {
     return taken;
   }
 
+  synchronized void observe(Name database, Observer observer) {
+    read();
+    subscriptions.put(database, new Subscription(observer, ""));
+    for (String suffix : DatabaseFiles.SUFFIXES) {
+      subscriptions.put(
+          new Name(database.watch(), database.name() + suffix), new Subscription(observer, suffix));
+    }
+  }
+
+  synchronized void forget(Name database, Observer observer) {
+    subscriptions.remove(database, new Subscription(observer, ""));
+    for (String suffix : DatabaseFiles.SUFFIXES) {
+      subscriptions.remove(
+          new Name(database.watch(), database.name() + suffix), new Subscription(observer, suffix));
+    }
+    active.remove(observer);
+    urgent.remove(observer);
+    observer.close();
+  }
+
+  /** Uses an observer that has had the events of all earlier writes. */
+  synchronized void use(Observer observer, Runnable use) {
+    read();
+    use.run();
+    active.add(observer);
+    read();
+    var unused = observer.isUrgent() ? urgent.add(observer) : urgent.remove(observer);
+  }
+
   private void readUntilClosed() {
     while (read()) {
+      // So that a busy writer does not wake it for each event.
+      LockSupport.parkNanos(urgent.isEmpty() ? GATHER_NANOS : URGENT_GATHER_NANOS);
       Libc.poll(new int[] {descriptor, POLLIN}, 1, POLL_MILLIS);
-      LockSupport.parkNanos(GATHER_NANOS); // so that a busy writer does not wake it for each event
     }
   }
 
   /** Empties the kernel's queue; false once this is closed. */
   private synchronized boolean read() {
+    for (int batch = 0; batch == 0 || (batch < BATCHES && !active.isEmpty()); batch++) {
+      readBatch();
+      active.removeIf(observer -> !observer.batchEnded());
+    }
+    return !closed;
+  }
+
+  private void readBatch() {
     long count = buffer.capacity();
     while (!closed && count > buffer.capacity() / 2) {
       count = Libc.read(descriptor, buffer.clear(), buffer.capacity());
@@ -104,7 +177,6 @@ final class Inotify implements Closeable {
         decode();
       }
     }
-    return !closed;
   }
 
   private void decode() {
@@ -114,7 +186,13 @@ final class Inotify implements Closeable {
     byte[] padded = new byte[buffer.getInt()];
     buffer.get(padded);
     String name = new String(padded, Libc.encoding()).replace("\0", "");
-    events.merge(new Name(watch, name), kinds, (earlier, later) -> earlier | later);
+    Name key = new Name(watch, name);
+    events.merge(key, kinds, (earlier, later) -> earlier | later);
+    Subscription wanted = subscriptions.get(key);
+    if (wanted != null) {
+      active.add(wanted.observer());
+      wanted.observer().event(wanted.suffix(), kinds);
+    }
   }
 
   @Override

@@ -19,6 +19,7 @@ final class Libc {
   static final int PATH_ONLY = 010000000;
   static final int NO_FOLLOW = Platform.isARM() ? 0100000 : 0400000;
   static final int DIRECTORY = Platform.isARM() ? 040000 : 0200000;
+  static final int ENXIO = 6;
   static final int EAGAIN = 11;
   static final int ENOSPC = 28;
   private static final int ENOENT = 2;
@@ -48,6 +49,10 @@ final class Libc {
   static native int inotify_init1(int flags);
 
   static native int inotify_rm_watch(int descriptor, int watch);
+
+  static native int fallocate(int descriptor, int mode, long offset, long length);
+
+  static native long lseek(int descriptor, long offset, int whence);
 
   static native int poll(int[] descriptorAndEvents, long count, int millis);
 

@@ -11,6 +11,7 @@ import dev.marmot.proto.v1.FileEntry;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -101,6 +102,7 @@ final class Manifest implements AutoCloseable {
       throw new IllegalStateException(
           "cannot read %s: a newer version has written it; upgrade this node".formatted(file));
     }
+    sql.execute(PendingMoves.TABLE);
     load();
   }
 
@@ -117,6 +119,10 @@ final class Manifest implements AutoCloseable {
   /** A second view, which shows only what is committed. */
   Manifest committedView() {
     return new Manifest(file);
+  }
+
+  PendingMoves moves() {
+    return new PendingMoves(sql);
   }
 
   DirectoryState state() {
@@ -283,6 +289,10 @@ final class Manifest implements AutoCloseable {
         .orElse(ByteString.EMPTY);
   }
 
+  List<Item> longerThan(long bytes) {
+    return sql.query(ITEMS + "WHERE length > ?", Manifest::item, bytes);
+  }
+
   List<Item> databases() {
     return sql.query(ITEMS + "WHERE kind = 3", Manifest::item);
   }
@@ -310,14 +320,18 @@ final class Manifest implements AutoCloseable {
   void apply(FileChange change, Source source) {
     FileEntry entry = change.getEntry();
     check(change);
+    if (change.getMove() != 0) {
+      move(entry, change.getMove(), Status.BEHIND);
+    }
     Optional<Item> same =
         source.equals(Source.PEERS)
             ? find(entry.getPath()).filter(item -> item.entry().equals(entry))
             : Optional.empty();
     long id = same.isPresent() ? same.get().id() : put(entry, Status.BEHIND);
     for (FileBlock block : change.getBlocksList()) {
-      ByteString hash =
-          block.getHash().isEmpty() ? FileBlocks.hash(block.getData()) : block.getHash();
+      ByteString hash = FileBlocks.hash(block);
+      Source from =
+          block.getData().isEmpty() && !hash.equals(FileBlocks.ZEROS_HASH) ? Source.PEERS : source;
       if (source.equals(Source.PEERS)) {
         if (hash.equals(hash(id, block.getNumber()))) {
           continue;
@@ -329,9 +343,68 @@ final class Manifest implements AutoCloseable {
           "REPLACE INTO missing VALUES(?, ?, ?, ?)",
           id,
           block.getNumber(),
-          source.log(),
-          source.index());
+          from.log(),
+          from.index());
     }
+  }
+
+  /** The path of a file between the two halves of its rename. No other path begins with a slash. */
+  static String detached(int move) {
+    return "/" + move;
+  }
+
+  /**
+   * One half of a rename. The row keeps its blocks. On a standby, stamp and status stay with the
+   * path on the disk.
+   *
+   * @param least RESTORED on the primary
+   */
+  void move(FileEntry entry, int move, Status least) {
+    boolean detaches = entry.getKind() == FileEntry.Kind.REMOVED;
+    Item moved =
+        find(detaches ? entry.getPath() : detached(move)).orElseThrow(() -> malformed(entry));
+    if (detaches) {
+      sql.update(
+          "UPDATE entry SET path = ?, parent = '/' WHERE id = ?", detached(move), moved.id());
+      if (least != Status.RESTORED) {
+        inherit(put(entry, least), moved);
+        moves().add(moved);
+      }
+      return;
+    }
+    put(removal(entry.getPath()), least);
+    Item replaced = find(entry.getPath()).orElseThrow();
+    forget(replaced.id());
+    sql.update(
+        "UPDATE entry SET path = ?, parent = ?, entry = ? WHERE id = ?",
+        entry.getPath(),
+        FileTree.parent(entry.getPath()),
+        entry.toByteString(),
+        moved.id());
+    if (least == Status.RESTORED) {
+      sql.update("DELETE FROM entry WHERE kind = 0");
+    } else {
+      inherit(moved.id(), replaced);
+    }
+  }
+
+  private void inherit(long id, Item former) {
+    sql.update(
+        "UPDATE entry SET stamp = ?, status = max(?, 1) WHERE id = ?",
+        former.stamp(),
+        former.status().code,
+        id);
+  }
+
+  /** Call at the end of a cut. */
+  void dropDetached() {
+    children("/").forEach(path -> forget(put(removal(path), Status.RESTORED)));
+  }
+
+  private static IllegalStateException malformed(FileEntry entry) {
+    return new IllegalStateException(
+        "cannot apply a change of %s: it is malformed or leaves the directory; report this"
+            .formatted(entry.getPath()));
   }
 
   static void check(FileChange change) {
@@ -343,9 +416,7 @@ final class Manifest implements AutoCloseable {
         || change.getBlocksList().stream()
             .anyMatch(
                 block -> block.getNumber() < 0 || block.getNumber() >= FileBlocks.count(entry))) {
-      throw new IllegalStateException(
-          "cannot apply a change of %s: it is malformed or leaves the directory; report this"
-              .formatted(entry.getPath()));
+      throw malformed(entry);
     }
   }
 
@@ -401,12 +472,14 @@ final class Manifest implements AutoCloseable {
 
   /** The disk has what the entry says, durably. */
   void restored(long id, long stamp) {
+    moves().abandon(id);
     sql.update("DELETE FROM missing WHERE entry = ?", id);
     sql.update("UPDATE entry SET status = 0, stamp = ? WHERE id = ?", stamp, id);
   }
 
   /** A removed path has left the disk. */
   void forget(long id) {
+    moves().abandon(id);
     sql.update("DELETE FROM entry WHERE id = ?", id);
   }
 
@@ -417,6 +490,7 @@ final class Manifest implements AutoCloseable {
 
   /** The files count from now on, so each difference is a change to send. */
   void keepDifferences() {
+    moves().abandonAll();
     sql.update("DELETE FROM missing");
     sql.update("DELETE FROM entry WHERE kind = 0");
     sql.update("UPDATE entry SET status = 0, stamp = 0 WHERE status > 0");
@@ -440,6 +514,25 @@ final class Manifest implements AutoCloseable {
     return sql.update("INSERT OR IGNORE INTO missing VALUES(?, ?, -1, 0)", id, number) > 0;
   }
 
+  /** Exactly these blocks are missing. Returns whether one of them was not known to be. */
+  boolean missOnly(long id, BitSet blocks) {
+    boolean surprise = false;
+    int end = 0;
+    for (int block = blocks.nextSetBit(0); block >= 0; block = blocks.nextSetBit(end)) {
+      if (block > end) {
+        found(id, end, block);
+      }
+      surprise |= miss(id, block);
+      end = block + 1;
+    }
+    found(id, end, Long.MAX_VALUE);
+    return surprise;
+  }
+
+  private void found(long id, long from, long to) {
+    sql.update("DELETE FROM missing WHERE entry = ? AND number >= ? AND number < ?", id, from, to);
+  }
+
   void missAll(long id) {
     sql.update(
         "INSERT OR IGNORE INTO missing SELECT entry, number, -1, 0 FROM block WHERE entry = ?", id);
@@ -447,7 +540,7 @@ final class Manifest implements AutoCloseable {
 
   /** The block is no longer missing. */
   void found(long id, long number) {
-    sql.update("DELETE FROM missing WHERE entry = ? AND number = ?", id, number);
+    found(id, number, number + 1);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.FileBlock;
 import dev.marmot.proto.v1.FileEntry;
@@ -71,9 +72,16 @@ final class ManifestExport implements Closeable {
     if (item.kind() != FileEntry.Kind.REMOVED) {
       writer.add(item.entry());
     }
-    for (long block = 0; block < FileBlocks.count(item.entry()); block++) {
-      writer.add(
-          FileBlock.newBuilder().setNumber(block).setHash(view.hash(item.id(), block)).build());
+    int size = FileBlocks.ZEROS_HASH.size();
+    for (long first = 0; first < FileBlocks.count(item.entry()); first += PAGE) {
+      ByteString hashes = view.hashes(item.id(), first, PAGE);
+      for (int i = 0; i < Math.min(PAGE, FileBlocks.count(item.entry()) - first); i++) {
+        writer.add(
+            FileBlock.newBuilder()
+                .setNumber(first + i)
+                .setHash(hashes.substring(i * size, (i + 1) * size))
+                .build());
+      }
     }
   }
 

@@ -97,7 +97,7 @@ public final class OnlineBackup implements AutoCloseable {
     for (BackupFile.Missing block : asked) {
       ByteString data = blocks.get(block.hash());
       if (data != null) {
-        file.put(block.item().id(), block.number(), data);
+        file.put(block.item().id(), block.number(), block.hash(), data);
         bytes += data.size();
       }
     }

@@ -7,10 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotLinkException;
 import java.time.Duration;
-import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,36 +34,16 @@ final class PathReader {
 
   private Set<String> mapped = Set.of();
 
-  /** For each database, the index of the image that the manifest has. */
-  private final Map<String, WalIndex> indexes = new HashMap<>();
-
-  /** For each database whose file alone held what the manifest has, its stamp then. */
-  private final Map<String, Long> stamps = new HashMap<>();
-
-  private final Map<String, Reading> unchecked = new HashMap<>();
-
+  private final Map<String, DatabaseReader> databases = new TreeMap<>();
+  private final Set<String> unchecked = new HashSet<>();
   private final Set<String> commitsPending = new HashSet<>();
-  private final Map<String, Integer> fullReads = new TreeMap<>();
-
-  private record Reading(Optional<WalIndex> index, boolean locked, long stamp) {
-    /** With an index, the frames that are appended meanwhile do not matter. */
-    boolean isVoided(String path, TreeWatcher.Events events) {
-      if (index.isPresent()) {
-        return events.wrote(path + DatabaseFiles.INDEX) || (!locked && events.wrote(path));
-      }
-      return !locked
-          && (events.wrote(path)
-              || events.has(path + DatabaseFiles.WAL, Inotify.MODIFIED)
-              || events.has(path + DatabaseFiles.JOURNAL, Inotify.MODIFIED));
-    }
-  }
 
   PathReader(ReplicaParts parts) throws IOException {
     this.parts = parts;
     this.tree = parts.tree();
     this.manifest = parts.manifest();
-    this.comparison = new BlockComparison(manifest);
-    this.growing = new GrowingFiles(tree, manifest, comparison);
+    this.comparison = new BlockComparison(parts);
+    this.growing = new GrowingFiles(parts, comparison);
     this.onTmpfs = Files.getFileStore(tree.root()).type().equals("tmpfs");
   }
 
@@ -126,53 +105,63 @@ final class PathReader {
             && manifest.is(parent, FileEntry.Kind.DIRECTORY)
             && read(path, known, cut, run, lock);
       }
-      return new Visit(path, stat.get(), known, cut, run).read(lock);
+      boolean renamed = stat.get().type() == FileStat.Type.FILE && cut.attach(path);
+      if (renamed) {
+        forget(path);
+      }
+      return new Visit(path, stat.get(), renamed ? manifest.find(path) : known, cut, run)
+          .read(lock);
     } catch (AccessDeniedException e) {
       tree.unreadable(path);
       return true;
     } catch (NoSuchFileException | NotLinkException e) {
-      indexes.remove(path);
       return false;
     }
   }
 
   private void forget(String path) {
-    indexes.remove(path);
-    stamps.remove(path);
+    Optional.ofNullable(databases.remove(path)).ifPresent(DatabaseReader::close);
     unchecked.remove(path);
-
     commitsPending.remove(path);
-    fullReads.remove(path);
+  }
+
+  void close() {
+    databases.values().forEach(DatabaseReader::close);
   }
 
   /** Checks the databases that were read before these events; returns those to read again. */
   Set<String> check(TreeWatcher.Events events) {
-    Set<String> again = new HashSet<>();
-    unchecked.forEach(
-        (path, reading) -> {
-          if (reading.isVoided(path, events)) {
-            again.add(path);
-          } else {
-            indexes.compute(path, (same, last) -> reading.index().orElse(null));
-            stamps.put(path, reading.stamp());
-          }
-        });
+    Set<String> again = new HashSet<>(unchecked);
+    // Another file may have this name, or events were lost.
+    events.paths().stream().filter(path -> events.has(path, Inotify.NAMED)).forEach(this::forget);
+    again.removeIf(
+        path ->
+            databases.containsKey(path)
+                && Objects.requireNonNull(databases.get(path)).check(events));
     unchecked.clear();
-    // SQLite may have begun a new index, whose count of commits starts again.
-    events.paths().stream()
-        .filter(path -> path.endsWith(DatabaseFiles.INDEX) && events.wrote(path))
-        .forEach(path -> DatabaseFiles.owner(path).ifPresent(indexes::remove));
     return again;
+  }
+
+  /** Whether a path is a database that only an open transaction has written since it was read. */
+  boolean awaitsCommit(String path) throws IOException {
+    DatabaseReader database = databases.get(path);
+    boolean awaits = database != null && database.awaitsCommit();
+    if (awaits) {
+      commitsPending.add(path);
+    }
+    return awaits;
   }
 
   /** Names the large databases that have to be read whole for each commit. */
   Stream<String> warnings() {
-    return fullReads.entrySet().stream()
-        .filter(one -> one.getValue() >= 10)
-        .map(
-            one ->
-                "%s is read whole after each commit, which delays responses; use WAL mode, and keep a connection to it open"
-                    .formatted(one.getKey()));
+    return Stream.concat(
+        growing.warnings(),
+        databases.entrySet().stream()
+            .filter(one -> one.getValue().fullReadsInARow() >= 10)
+            .map(
+                one ->
+                    "%s is read whole after each commit, which delays responses; use journal_mode=WAL or DELETE, and not synchronous=OFF"
+                        .formatted(one.getKey())));
   }
 
   /** One read of a path that exists. */
@@ -211,8 +200,8 @@ final class PathReader {
         forget(path);
         readMetadata();
         return true;
-      } else if (stat.length() > CutWriter.MOST_BYTES) {
-        throw new IOException(CutWriter.tooLarge(path));
+      } else if (stat.length() > DirectoryLimits.FILE_BYTES) {
+        throw new IOException(DirectoryLimits.tooLarge(path, DirectoryLimits.FILE_BYTES));
       }
       tree.copied(path);
       boolean stampTells =
@@ -222,11 +211,16 @@ final class PathReader {
           synced
               || (stampTells
                   && known.isPresent()
-                  && stamps.getOrDefault(path, FileStat.UNVERIFIED) == stat.stamp());
+                  && Optional.ofNullable(databases.get(path))
+                      .filter(it -> it.hasStamp(stat.stamp()))
+                      .isPresent());
       boolean quiet = stampTells && stat.age().compareTo(QUIET) > 0;
       boolean unchanged = stamped && run.isEmpty();
-      if (!unchanged && DatabaseFiles.isDatabase(tree, path)) {
-        return readDatabase(stampTells && stat.isStampReliable(), stamped, lock);
+      Optional<DatabaseFiles.Header> header =
+          unchanged ? Optional.empty() : DatabaseFiles.header(tree, path);
+      if (header.isPresent()) {
+        return readDatabase(
+            database(header.get().pageSize()), stampTells && stat.isStampReliable(), lock);
       } else if (quiet && !synced) {
         FileTree.sync(tree.resolve(path)); // first, so that a later write through mmap shows
       }
@@ -234,8 +228,10 @@ final class PathReader {
         readFile(stamped, quiet || run.isPresent() || mapped.contains(path));
       } else {
         commitsPending.remove(path);
-        entry.mergeFrom(before().toBuilder().clearOwner().build());
-        writeIfChanged(); // an entry of format 4 gets its owner
+        keepContent();
+        if (before().getKind() == FileEntry.Kind.DATABASE && !databases.containsKey(path)) {
+          database(before().getBlockSize()).beginAt(stat.stamp());
+        }
       }
       if (quiet && (written || !synced)) {
         manifest.restored(id, stat.stamp());
@@ -251,6 +247,12 @@ final class PathReader {
       if (!before().equals(entry.build())) {
         write();
       }
+    }
+
+    /** An entry of format 4 gets its owner. */
+    private void keepContent() throws IOException {
+      entry.mergeFrom(before().toBuilder().clearOwner().build()).setMode(stat.mode());
+      writeIfChanged();
     }
 
     private void readMetadata() throws IOException {
@@ -281,11 +283,9 @@ final class PathReader {
           FileContent.plain(tree.resolve(path), FileBlocks.FILE_BLOCK_BYTES)) {
         describe(FileEntry.Kind.FILE, content);
         writeIfChanged();
-        long skipped = whole ? 0 : growing.skip(before(), content.length());
-        BitSet blocks = new BitSet();
-        blocks.set((int) skipped, (int) content.blocks());
-        blocks.set(0); // a header can change, and change back
-        if (!send(content, blocks).isEmpty()
+        BlockSet blocks = BlockSet.from(whole ? 0 : growing.skip(before(), content.length()));
+        blocks.add(0); // a header can change, and change back
+        if (send(content, blocks, new BlockSet())
             && stamped
             && FileStat.of(tree.resolve(path)).equals(stat)) {
           run.ifPresent(verify -> verify.differs(path));
@@ -302,81 +302,68 @@ final class PathReader {
           .setBlockSize(content.blockSize());
     }
 
-    /** Returns those of the blocks that differ. */
-    private BitSet send(FileContent content, BitSet blocks) throws IOException {
-      BitSet differing = new BitSet();
-      for (int from = blocks.nextSetBit(0);
-          from >= 0;
-          from = blocks.nextSetBit(blocks.nextClearBit(from))) {
-        comparison.compare(
-            content,
-            id,
-            from,
-            Math.min(content.blocks(), blocks.nextClearBit(from)),
-            (block, data, hash) -> {
-              write();
-              cut.put(id, block, data, hash);
-              differing.set(block);
-            });
-      }
-      return differing;
+    /** Sends those of the blocks that differ. Returns whether one of them was not expected to. */
+    private boolean send(FileContent content, BlockSet blocks, BlockSet expected)
+        throws IOException {
+      boolean[] surprise = {false};
+      blocks.forEachRun(
+          content.blocks(),
+          (from, to) ->
+              comparison.compare(
+                  content,
+                  id,
+                  from,
+                  to,
+                  (block, data, hash) -> {
+                    write();
+                    cut.put(id, block, data, hash);
+                    surprise[0] |= !expected.contains(block);
+                  }));
+      return surprise[0];
     }
 
-    private boolean readDatabase(boolean stampHolds, boolean stamped, boolean lock)
-        throws IOException {
-      stamps.remove(path);
-      unchecked.remove(path);
-
-      Optional<WalIndex> since = Optional.ofNullable(indexes.get(path));
-      try (DatabaseImage image = DatabaseImage.open(tree, path, since, lock)) {
-        indexes.remove(path); // until the manifest has every block again
-        FileEntry before = before();
-        Optional<BitSet> changed =
-            image
-                .changed()
-                .filter(some -> before.getKind() == FileEntry.Kind.DATABASE)
-                .filter(some -> before.getBlockSize() == image.blockSize());
-        boolean surprise = sendPages(image, before, changed);
-        if (changed.isPresent() && run.isEmpty()) {
-          indexes.put(path, since.orElseThrow());
-          fullReads.remove(path);
-        } else if (written && image.length() >= LARGE_BYTES) {
-          fullReads.merge(path, 1, Integer::sum);
-        }
-        if (image.isCommitPending()) {
-          commitsPending.add(path);
-        } else {
-          commitsPending.remove(path);
-        }
-        if (!image.isUndisturbed()) {
-
-          return false;
-        } else if (surprise
-            && (changed.isPresent() || (stamped && !DatabaseFiles.hasSidecarPages(tree, path)))) {
-          run.ifPresent(verify -> verify.differs(path));
-        }
-        long stamp = stampHolds ? stat.stamp() : FileStat.UNVERIFIED;
-        unchecked.put(path, new Reading(image.index(), image.isLocked(), stamp));
-        return true;
+    private DatabaseReader database(int pageSize) {
+      DatabaseReader found = databases.get(path);
+      if (found != null
+          && (found.pageSize() != pageSize || before().getKind() != FileEntry.Kind.DATABASE)) {
+        forget(path);
       }
+      return databases.computeIfAbsent(path, same -> new DatabaseReader(parts, path, pageSize));
+    }
+
+    private boolean readDatabase(DatabaseReader database, boolean stampHolds, boolean lock)
+        throws IOException {
+      if (run.isEmpty() && awaitsCommit(path)) {
+        keepContent();
+        return true;
+      } else if (mapped.contains(path)) {
+        database.distrust();
+      }
+      boolean[] surprise = {false};
+      boolean read =
+          database.read(
+              stampHolds ? stat.stamp() : FileStat.UNVERIFIED,
+              lock,
+              (image, changed) -> surprise[0] = sendPages(image, changed));
+      var unused =
+          database.isCommitPending() ? commitsPending.add(path) : commitsPending.remove(path);
+      if (read) {
+        unchecked.add(path);
+        run.filter(verify -> surprise[0]).ifPresent(verify -> verify.differs(path));
+      }
+      return read;
     }
 
     /** Returns whether a page differs that is not among the changed ones. */
-    private boolean sendPages(DatabaseImage image, FileEntry before, Optional<BitSet> changed)
-        throws IOException {
+    private boolean sendPages(DatabaseImage image, BlockSet changed) throws IOException {
+      FileEntry before = before();
       describe(FileEntry.Kind.DATABASE, image);
       // A checkpoint changes only the time.
       if (!before.toBuilder().setModifiedNanos(stat.modified()).build().equals(entry.build())) {
         write();
       }
-      int blocks = (int) image.blocks();
-      BitSet expected = changed.orElseGet(BitSet::new);
-      expected.set((int) Math.min(blocks, FileBlocks.count(before)), blocks);
-      BitSet compared = (BitSet) expected.clone();
-      compared.set(0, changed.isEmpty() || run.isPresent() ? blocks : 0);
-      BitSet differing = send(image, compared);
-      differing.andNot(expected);
-      return !differing.isEmpty();
+      changed.addFrom(FileBlocks.count(before));
+      return send(image, run.isPresent() ? BlockSet.from(0) : changed, changed);
     }
   }
 }

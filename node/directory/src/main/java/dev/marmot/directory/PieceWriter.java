@@ -29,10 +29,15 @@ final class PieceWriter implements Closeable {
   }
 
   void add(FileEntry entry) throws IOException {
+    add(entry, 0);
+  }
+
+  /** The same as one half of a rename. */
+  void add(FileEntry entry, int move) throws IOException {
     if (pieceBytes >= FULL_BYTES) {
       spool.add(take());
     }
-    change = piece.addChangesBuilder().setEntry(entry);
+    change = piece.addChangesBuilder().setEntry(entry).setMove(move);
     count(entry.getSerializedSize());
   }
 

@@ -1,6 +1,7 @@
 package dev.marmot.directory;
 
 import dev.marmot.proto.v1.Cut;
+import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -28,6 +29,7 @@ final class Primary {
   private final ReplicaParts parts;
   private final Manifest manifest;
   private final TopDirectory top;
+  private final Survey standbys;
   private final Random ids = new SecureRandom();
   private final Queue<CompletableFuture<Long>> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean ended;
@@ -50,6 +52,7 @@ final class Primary {
    */
   Primary(ReplicaParts parts, TopDirectory top, boolean mayEmpty) throws IOException {
     this.top = top;
+    this.standbys = new Survey(parts);
     this.withOwners = parts.host().replicatesOwners() && !parts.owners().takeUnrecorded();
     this.parts = parts;
     this.manifest = parts.manifest();
@@ -91,7 +94,12 @@ final class Primary {
   }
 
   private boolean begin() throws IOException {
-    boolean wanted = !waiting.isEmpty() || !covered.isEmpty() || capture.isVerifying() || !begun;
+    boolean wanted =
+        !waiting.isEmpty()
+            || !covered.isEmpty()
+            || capture.isVerifying()
+            || !begun
+            || endsSeeding();
     if (!wanted && parts.now() < cutAt) {
       return false;
     } else if (!withOwners && parts.host().replicatesOwners()) {
@@ -102,9 +110,16 @@ final class Primary {
     if (!wanted && !capture.hasWork() && top.change().isEmpty()) {
       return false;
     }
-    cut = new CutWriter(manifest, parts.options().home());
+    cut = new CutWriter(parts);
     capture.begin();
     return true;
+  }
+
+  /** Whether a majority of the servers has just got the cluster's first files. */
+  private boolean endsSeeding() {
+    return manifest.state().getSeeding()
+        && 2 * standbys.reports().values().stream().filter(DirectoryReport::getComplete).count()
+            >= parts.host().otherServers().size();
   }
 
   private void takeWaiting() {
@@ -131,17 +146,22 @@ final class Primary {
     }
     cutAt = parts.now() + Math.max(GATHER_MILLIS, parts.now() - start);
     Optional<FileEntry> newTop = top.change();
-    if (open.isEmpty() && newTop.isEmpty() && begun) {
+    boolean seeded = endsSeeding();
+    if (open.isEmpty() && newTop.isEmpty() && begun && !seeded) {
       finish();
       return true;
     }
-    open.checkPaths();
+    open.finish();
     if (open.emptiesDirectory() && !mayEmpty) {
       throw new ReplacedDirectoryException(
           "all files in %s were removed while the application ran; the cluster keeps them"
               .formatted(parts.tree().root()));
     }
-    sender = new CutSender(parts, open.pieces(), newTop, ids.nextLong());
+    parts.counts().capturedBytes.add(open.pieces().bytes());
+    boolean seeding =
+        (open.lacksData() || (manifest.state().getSeeding() && !seeded))
+            && parts.options().follows(DirectoryRule.SEED_BEFORE_SERVING);
+    sender = new CutSender(parts, open.pieces(), newTop, ids.nextLong(), seeding);
     return true;
   }
 
@@ -169,7 +189,15 @@ final class Primary {
       takeWaiting();
     }
     long position = manifest.state().getPosition();
-    covered.forEach(confirmed -> confirmed.complete(position));
+    for (CompletableFuture<Long> confirmed : covered) {
+      if (manifest.state().getSeeding()) {
+        confirmed.completeExceptionally(
+            new IllegalStateException(
+                "cannot confirm the writes: the other servers are still fetching the first files; see `marmot status` there"));
+      } else {
+        confirmed.complete(position);
+      }
+    }
     covered.clear();
     mayEmpty = false;
     begun = true;
@@ -188,6 +216,7 @@ final class Primary {
 
   /** After a failure that has rolled the manifest back; the next cut compares all files. */
   void startOver() throws IOException {
+    capture.close();
     capture = new Capture(parts);
     parts.watcher().rescan();
     closeCut();
@@ -218,6 +247,7 @@ final class Primary {
   /** Fails all confirmations. The caller rolls the manifest back. */
   void end() throws IOException {
     ended = true;
+    capture.close();
     takeWaiting();
     covered.forEach(
         confirmed -> confirmed.completeExceptionally(notPrimary(parts.options().self())));

@@ -18,6 +18,7 @@ record ReplicaParts(
     TreeWatcher watcher,
     Owners owners,
     FormerExclusions formerlyExcluded,
+    WorkCounts counts,
     Runnable wake) {
   /** Returns a call that asks for a step when it ends. */
   <T> CompletableFuture<T> waking(CompletionStage<T> call) {

@@ -124,9 +124,13 @@ public final class RestoreTarget implements Closeable {
     } else {
       FileChannel file = written.open(Files.createFile(place));
       for (long number = 0; number < FileBlocks.count(entry); number++) {
-        FileBlocks.write(
-            file, number * entry.getBlockSize(), ByteBuffer.wrap(backup.block(item, number)));
+        SparseFiles.write(
+            file,
+            place,
+            number * entry.getBlockSize(),
+            ByteBuffer.wrap(backup.block(item, number)));
       }
+      SparseFiles.extend(file, entry.getLength());
     }
   }
 

@@ -28,6 +28,9 @@ final class Restorer {
   private static final int PATHS_PER_PASS = 256;
   private static final int BYTES_PER_PASS = 8 << 20;
 
+  /** What a block of zeros counts towards that. */
+  private static final int HOLE_BYTES = 2 << 10;
+
   private final FileTree tree;
   private final Manifest manifest;
   private final FileAudit audit;
@@ -36,6 +39,7 @@ final class Restorer {
   private final BlockFetcher fetcher;
   private final Owners owners;
   private final StandbyReaders readers;
+  private final FileMover mover;
 
   /** The directories whose names this pass has changed. */
   private final Set<String> renamed = new HashSet<>();
@@ -57,25 +61,32 @@ final class Restorer {
     this.fetcher = new BlockFetcher(parts);
     this.owners = parts.owners();
     this.readers = readers;
+    this.mover = new FileMover(parts, audit, readers);
   }
 
   /** Writes some paths; returns whether it got further. */
   boolean pass() throws IOException {
+    if (mover.stage()) {
+      return true;
+    }
     List<Manifest.Item> items =
         fetcher.isWaiting() ? List.of() : manifest.unrestored(PATHS_PER_PASS);
     if (items.isEmpty()) {
       return false;
     }
     for (Manifest.Item item : items) {
-      claim(item);
+      if (item.status() != Manifest.Status.CLAIMED) {
+        claim(item);
+      }
     }
     manifest.sync();
     budget = BYTES_PER_PASS;
     progress = false;
     try (OpenFiles written = new OpenFiles()) {
-      for (int i = 0; i < items.size() && budget > 0; i++) {
+      for (int i = 0; i < items.size() && budget > 0 && !fetcher.isFull(); i++) {
         write(items.get(i), written);
       }
+      fetcher.ask();
       written.sync();
     }
     for (String directory : renamed) {
@@ -85,36 +96,38 @@ final class Restorer {
     }
     renamed.clear();
     manifest.commit();
-    fetcher.ask();
     if (manifest.isRestored()) {
       pieces.forget();
+      mover.cleanUp();
     }
     return progress;
   }
 
   private void claim(Manifest.Item item) throws IOException {
+    boolean replaced = mover.hasFile(item);
     Optional<FileStat> stat = tree.stat(item.path());
     if (stat.isPresent() && item.status() == Manifest.Status.INTERRUPTED) {
       Files.deleteIfExists(copyOf(item.path()));
     }
     if (stat.isPresent()
-        && item.status() != Manifest.Status.CLAIMED
         && (item.status() == Manifest.Status.DIFFERING || !audit.isAsLeft(item, stat.get()))) {
-      examine(item, stat.get());
+      examine(item, stat.get(), replaced);
     }
-    if (!tree.is(item.path(), FileStat.Type.FILE)) {
+    if (!replaced && !tree.is(item.path(), FileStat.Type.FILE)) {
       manifest.missAll(item.id());
     }
     manifest.status(item.id(), Manifest.Status.CLAIMED);
   }
 
   /** Sets aside whatever this node has not written itself. A directory waits for its removal. */
-  private void examine(Manifest.Item item, FileStat stat) throws IOException {
+  private void examine(Manifest.Item item, FileStat stat, boolean replaced) throws IOException {
     String path = item.path();
     boolean interrupted = item.status() == Manifest.Status.INTERRUPTED;
     if (stat.type() == FileStat.Type.FILE && !Files.isReadable(tree.resolve(path))) {
       aside.move(path);
-    } else if (stat.type() == FileStat.Type.FILE && FileBlocks.hasContent(item.entry())) {
+    } else if (stat.type() == FileStat.Type.FILE
+        && FileBlocks.hasContent(item.entry())
+        && !replaced) {
       examineBlocks(item, interrupted);
     } else if (stat.type() != FileStat.Type.DIRECTORY
         && !interrupted
@@ -131,19 +144,25 @@ final class Restorer {
 
   private void examineBlocks(Manifest.Item item, boolean interrupted) throws IOException {
     boolean recovered = DatabaseFiles.recover(tree, item.path());
-    BitSet differing = audit.differingBlocks(item);
-    boolean unseen =
+    boolean copied =
         !recovered
-            || (!interrupted && Files.size(tree.resolve(item.path())) != item.entry().getLength());
-    for (int block = 0; block < FileBlocks.count(item.entry()); block++) {
-      if (differing.get(block)) {
-        unseen |= manifest.miss(item.id(), block) || !interrupted;
-      } else {
-        manifest.found(item.id(), block);
+            || (!interrupted
+                && (Files.size(tree.resolve(item.path())) != item.entry().getLength()
+                    || audit.stillDiffers(item)));
+    BitSet differing = new BitSet();
+    if (copied) {
+      aside.copy(
+          item.path(),
+          item.entry().getBlockSize(),
+          file -> differing.or(audit.differingBlocks(item, file)));
+    } else {
+      try (FileContent file = audit.open(item)) {
+        differing.or(audit.differingBlocks(item, file));
       }
     }
-    if (unseen) {
-      aside.copy(item.path());
+    boolean surprise = manifest.missOnly(item.id(), differing);
+    if (!copied && (interrupted ? surprise : !differing.isEmpty())) {
+      aside.copy(item.path(), FileBlocks.FILE_BLOCK_BYTES, file -> {});
     }
     if (!recovered) {
       moveSidecars(item.path());
@@ -158,22 +177,20 @@ final class Restorer {
     }
   }
 
-  /** They hold no pages by now, but would belong to other ones afterwards. */
+  /** See {@link DatabaseFiles#deleteSidecars}. */
   private void deleteSidecars(String path) throws IOException {
-    if (DatabaseFiles.isDatabase(tree, path)) {
-      for (String suffix : DatabaseFiles.SUFFIXES) {
-        if (tree.is(path + suffix, FileStat.Type.FILE)) {
-          Files.delete(tree.resolve(path + suffix));
-          renamed.add(FileTree.parent(path));
-        }
-      }
+    if (DatabaseFiles.deleteSidecars(tree, path)) {
+      renamed.add(FileTree.parent(path));
     }
   }
 
   private void write(Manifest.Item item, OpenFiles written) throws IOException {
     String path = item.path();
     if (FileBlocks.hasContent(item.entry())) {
-      writeFile(item, written);
+      boolean inHole = true;
+      while (inHole && budget > 0) {
+        inHole = writeFile(item, written);
+      }
       return;
     }
     progress = true;
@@ -207,16 +224,24 @@ final class Restorer {
     }
   }
 
-  private void writeFile(Manifest.Item item, OpenFiles written) throws IOException {
+  /** Returns whether more is missing, and it has only written zeros. */
+  private boolean writeFile(Manifest.Item item, OpenFiles written) throws IOException {
     FileEntry entry = item.entry();
+    if (mover.hasFile(item)) {
+      remove(item.path());
+      mover.place(item);
+    } else if (!tree.is(item.path(), FileStat.Type.FILE)) {
+      manifest.missAll(item.id());
+    }
     int most = BYTES_PER_PASS / entry.getBlockSize();
     List<Manifest.Missing> missing = manifest.missing(item.id(), most);
     SortedMap<Long, ByteString> blocks = gather(item, missing);
     if ((blocks.isEmpty() && !missing.isEmpty()) || !prepareFile(item)) {
-      return;
+      return false;
     }
     progress = true;
     boolean complete = blocks.size() == missing.size() && missing.size() < most;
+    boolean hole = missing.stream().allMatch(block -> block.hash().equals(FileBlocks.ZEROS_HASH));
     boolean database = item.kind() == FileEntry.Kind.DATABASE;
     Path place = tree.resolve(item.path());
     FileChannel file = written.open(place);
@@ -225,10 +250,18 @@ final class Restorer {
       blocks.computeIfPresent(0L, (first, page) -> StandbyReaders.marked(page));
     }
     for (Map.Entry<Long, ByteString> block : blocks.entrySet()) {
-      FileBlocks.write(
-          file, block.getKey() * entry.getBlockSize(), block.getValue().asReadOnlyByteBuffer());
+      long offset = block.getKey() * entry.getBlockSize();
+      if (database) {
+        FileBlocks.write(file, offset, block.getValue().asReadOnlyByteBuffer());
+      } else {
+        SparseFiles.write(file, place, offset, block.getValue().asReadOnlyByteBuffer());
+      }
       manifest.found(item.id(), block.getKey());
-      budget -= block.getValue().size();
+      budget -= hole ? HOLE_BYTES : block.getValue().size();
+    }
+    if (!blocks.isEmpty()) {
+      SparseFiles.extend(
+          file, Math.min(entry.getLength(), (blocks.lastKey() + 1) * entry.getBlockSize()));
     }
     if (complete) {
       file.truncate(entry.getLength());
@@ -239,6 +272,7 @@ final class Restorer {
       manifest.restored(item.id(), FileStat.of(place).stamp());
       readers.unlock(item.path());
     }
+    return hole && !complete;
   }
 
   /** The blocks that can be had now, by their numbers. */
@@ -250,6 +284,10 @@ final class Restorer {
             .thenComparingLong(block -> block.source().index()));
     SortedMap<Long, ByteString> blocks = new TreeMap<>();
     for (Manifest.Missing block : bySource) {
+      if (block.hash().equals(FileBlocks.ZEROS_HASH)) {
+        blocks.put(block.number(), FileBlocks.ZEROS);
+        continue;
+      }
       boolean logged = !block.source().equals(Manifest.Source.PEERS);
       if (logged && pieces.isCompacted(block.source())) {
         manifest.found(item.id(), block.number());
@@ -300,11 +338,8 @@ final class Restorer {
     Path copy = copyOf(path);
     try {
       // With the attributes, because an entry of format 4 names no owner.
-      Files.copy(
-          tree.resolve(path),
-          copy,
-          StandardCopyOption.REPLACE_EXISTING,
-          StandardCopyOption.COPY_ATTRIBUTES);
+      Files.deleteIfExists(copy);
+      FileCopy.copy(tree.resolve(path), copy);
       Metadata.setMode(copy, FileAudit.OWNER_READ_WRITE);
       FileTree.sync(copy);
       deleteSidecars(path);

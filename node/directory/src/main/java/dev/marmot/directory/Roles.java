@@ -185,6 +185,7 @@ final class Roles implements Closeable {
         }
       }
     }
+    manifest.dropDetached();
     standby.reconsider();
     manifest.state(next);
     if (next.getCuts() == 1) {
@@ -300,7 +301,7 @@ final class Roles implements Closeable {
   }
 
   boolean isServing() {
-    return primary != null && primary.hasBegun();
+    return primary != null && primary.hasBegun() && !manifest.state().getSeeding();
   }
 
   /** Whether the files have followed the manifest. */
@@ -334,7 +335,9 @@ final class Roles implements Closeable {
 
   Optional<String> problem() {
     if (primary != null) {
-      return isFounded() ? primary.problem() : Optional.of("it is sending the first files");
+      return isFounded() && !manifest.state().getSeeding()
+          ? primary.problem()
+          : Optional.of("it is sending the first files");
     }
     return isFounded()
         ? obstacle()

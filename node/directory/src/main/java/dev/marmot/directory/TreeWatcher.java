@@ -78,6 +78,16 @@ final class TreeWatcher implements Closeable {
     return events;
   }
 
+  Inotify inotify() {
+    return inotify;
+  }
+
+  /** The name of a path in its events; empty while its directory is not watched. */
+  Optional<Inotify.Name> nameOf(String path) {
+    return Optional.ofNullable(watches.get(FileTree.parent(path)))
+        .map(watch -> new Inotify.Name(watch, path.substring(path.lastIndexOf('/') + 1)));
+  }
+
   private void take() throws IOException {
     for (Map.Entry<Inotify.Name, Integer> event : inotify.take().entrySet()) {
       String directory = directories.get(event.getKey().watch());

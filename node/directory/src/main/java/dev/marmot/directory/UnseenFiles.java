@@ -1,6 +1,7 @@
 package dev.marmot.directory;
 
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -10,10 +11,14 @@ import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,20 +29,27 @@ final class UnseenFiles {
   private static final DateTimeFormatter NAME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+  private static final long RECOUNT_MILLIS = 600_000;
+
   private final FileTree tree;
   private final Path folders;
   private @Nullable Path folder;
+
+  /** The bytes in each folder, as of the last {@link #count}. */
+  private final Map<Path, Long> sizes = new HashMap<>();
+
+  private long recountAt;
 
   UnseenFiles(FileTree tree, Path home) {
     this.tree = tree;
     this.folders = home.resolve("set-aside");
   }
 
-  /** The copy is on the disk when this returns. */
-  void copy(String path) throws IOException {
+  /** Copies a regular file. The copy is on the disk when this returns. */
+  void copy(String path, int blockSize, FileCopy.Reader reader) throws IOException {
     Path copy = place(path);
     try {
-      copy(tree.root().resolve(path), copy);
+      FileCopy.copy(tree.resolve(path), LongPaths.usable(copy), blockSize, reader);
     } catch (IOException e) {
       LongPaths.delete(copy); // each try on a full disk would leave a part
       throw e;
@@ -45,7 +57,7 @@ final class UnseenFiles {
     syncParents(copy);
   }
 
-  /** The same, and removes the original with everything below it. */
+  /** Moves a path with everything below it, durably. */
   void move(String path) throws IOException {
     Path target = place(path);
     try {
@@ -70,15 +82,15 @@ final class UnseenFiles {
       for (Path child : LongPaths.list(source)) {
         copy(child, target.resolve(child.getFileName()));
       }
-    } else if (type != FileStat.Type.OTHER) {
+      FileTree.sync(LongPaths.usable(target));
+    } else if (type == FileStat.Type.FILE) {
+      FileCopy.copy(LongPaths.usable(source), LongPaths.usable(target));
+    } else if (type == FileStat.Type.LINK) {
       Files.copy(
           LongPaths.usable(source),
           LongPaths.usable(target),
           LinkOption.NOFOLLOW_LINKS,
           StandardCopyOption.COPY_ATTRIBUTES);
-    }
-    if (type == FileStat.Type.DIRECTORY || type == FileStat.Type.FILE) {
-      FileTree.sync(LongPaths.usable(target));
     }
   }
 
@@ -86,6 +98,7 @@ final class UnseenFiles {
     while (folder == null || !makeWay(folder, path)) {
       folder = folders.resolve(NAME.format(Instant.now()));
     }
+    sizes.remove(folder);
     Path place = folder.resolve(path);
 
     log.atWarn()
@@ -120,15 +133,45 @@ final class UnseenFiles {
     folder = null;
   }
 
-  Optional<String> warning() throws IOException {
-    try (Stream<Path> kept = Files.list(folders)) {
-      return kept.findAny()
-          .map(
-              any ->
-                  "files that the cluster had not seen, such as a former primary's unconfirmed writes, are in %s; check them, then delete them"
-                      .formatted(folders));
-    } catch (NoSuchFileException e) {
-      return Optional.empty();
+  /** Notices new and deleted folders. Single files that the operator has deleted take longer. */
+  void count(long now) throws IOException {
+    List<Path> present = Files.isDirectory(folders) ? LongPaths.list(folders) : List.of();
+    sizes.keySet().retainAll(now < recountAt ? present : List.of());
+    recountAt = now < recountAt ? recountAt : now + RECOUNT_MILLIS;
+    for (Path one : present) {
+      if (!sizes.containsKey(one)) {
+        sizes.put(one, size(one));
+      }
     }
+  }
+
+  private static long size(Path top) throws IOException {
+    long bytes = 0;
+    for (Deque<Path> left = new ArrayDeque<>(List.of(top)); !left.isEmpty(); ) {
+      Path path = left.removeLast();
+      try {
+        FileStat stat = FileStat.of(LongPaths.usable(path));
+        if (stat.type() == FileStat.Type.DIRECTORY) {
+          left.addAll(LongPaths.list(path));
+        } else {
+          bytes += stat.length();
+        }
+      } catch (NoSuchFileException | AccessDeniedException e) {
+        log.atDebug().setCause(e).log("a path that is set aside is not counted");
+      }
+    }
+    return bytes;
+  }
+
+  long bytes() {
+    return sizes.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  Optional<String> warning() {
+    return sizes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "files that the cluster had not seen, such as a former primary's unconfirmed writes, are in %s; check them, then delete them to free %,d MiB"
+                .formatted(folders, FileBlocks.count(bytes(), 1 << 20)));
   }
 }

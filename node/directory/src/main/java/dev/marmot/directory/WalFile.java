@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
-import java.util.HashMap;
-import java.util.Map;
 
 /** A {@code -wal} file (sqlite.org/fileformat2.html). Frames are numbered from 1. */
 record WalFile(FileChannel file, int pageSize) {
@@ -15,9 +13,11 @@ record WalFile(FileChannel file, int pageSize) {
 
   /** What a range of frames holds. */
   static final class Frames {
-    /** By page number, which starts at 1. */
-    final Map<Integer, Integer> newest = new HashMap<>();
+    /** The newest frame of each page. */
+    final PagePlaces newest = new PagePlaces();
 
+    final long salts;
+    final int after;
     int last;
     int commits;
 
@@ -26,9 +26,15 @@ record WalFile(FileChannel file, int pageSize) {
 
     int fewestPages = Integer.MAX_VALUE;
 
-    private void add(int frame, ByteBuffer header) {
-      newest.put(header.getInt(0), frame);
-      last = frame;
+    /** The empty range that follows a frame. */
+    Frames(long salts, int after) {
+      this.salts = salts;
+      this.after = after;
+      this.last = after;
+    }
+
+    private void add(ByteBuffer header) {
+      newest.put(header.getInt(0), ++last);
       if (header.getInt(4) != 0) {
         commits++;
         pages = header.getInt(4);
@@ -51,16 +57,19 @@ record WalFile(FileChannel file, int pageSize) {
 
   /** The frames after one and up to another, as far as they have these salts. */
   Frames frames(long salts, int after, int upTo) throws IOException {
-    Frames frames = new Frames();
-    frames.last = after;
+    Frames frames = new Frames(salts, after);
+    extend(frames, upTo);
+    return frames;
+  }
+
+  void extend(Frames frames, int upTo) throws IOException {
     while (frames.last < upTo) {
       ByteBuffer header = FileBlocks.read(file, offset(frames.last + 1), FRAME_HEADER_BYTES);
-      if (header.getLong(8) != salts || header.getInt(0) <= 0) {
+      if (header.getLong(8) != frames.salts || header.getInt(0) <= 0) {
         break;
       }
-      frames.add(frames.last + 1, header);
+      frames.add(header);
     }
-    return frames;
   }
 
   /** Whether a transaction has written frames that the index does not count yet. */

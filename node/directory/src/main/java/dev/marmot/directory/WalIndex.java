@@ -17,6 +17,9 @@ import java.util.Optional;
  * @param attempted up to which frame a checkpoint has begun to write that file
  */
 record WalIndex(int commits, int frames, int pages, long salts, int checkpointed, int attempted) {
+  /** Before a new log has frames. */
+  static final WalIndex NEW = new WalIndex(0, 0, 0, 0, 0, 0);
+
   private static final int ATTEMPTED_AT = 128;
   private static final int HEADER_BYTES = 48;
   private static final int TRIES = 100;

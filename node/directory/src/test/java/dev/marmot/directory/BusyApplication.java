@@ -17,20 +17,22 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The processes of {@code test_application.py} for one seed. */
+/** The processes of a Python script in the resources, for one seed. */
 final class BusyApplication implements AutoCloseable {
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
   private static final int SIGSTOP = 19;
   private static final int JOBS = 5;
 
+  private final String name;
   private final long seed;
   private final Path progress;
   private final LongBuffer acknowledged;
   private final Process checker;
   private @Nullable Process writer;
 
-  BusyApplication(long seed, Path folder) throws IOException {
+  BusyApplication(String name, long seed, Path folder) throws IOException {
+    this.name = name;
     this.seed = seed;
     this.progress = Files.write(folder.resolve("progress"), new byte[JOBS * Long.BYTES]);
     try (FileChannel file = FileChannel.open(progress)) {
@@ -44,8 +46,7 @@ final class BusyApplication implements AutoCloseable {
 
   private ProcessBuilder command(String verb) {
     String script =
-        Path.of(URI.create(String.valueOf(getClass().getResource("/test_application.py"))))
-            .toString();
+        Path.of(URI.create(String.valueOf(getClass().getResource("/" + name)))).toString();
     return new ProcessBuilder(
             "setsid", "python3", script, verb, Long.toString(seed), progress.toString())
         .redirectError(ProcessBuilder.Redirect.INHERIT);
@@ -54,6 +55,24 @@ final class BusyApplication implements AutoCloseable {
   void start(Path root) throws IOException {
     writer = command("write").directory(root.toFile()).start();
     assertThat(writer.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("started");
+  }
+
+  /** Gives the writer a command. */
+  void tell(String command) throws IOException {
+    Objects.requireNonNull(writer)
+        .outputWriter(StandardCharsets.UTF_8)
+        .append(command + "\n")
+        .flush();
+  }
+
+  boolean isBusy() throws IOException {
+    return Objects.requireNonNull(writer).isAlive()
+        && !writer.inputReader(StandardCharsets.UTF_8).ready();
+  }
+
+  void awaitDone() throws IOException {
+    assertThat(Objects.requireNonNull(writer).inputReader(StandardCharsets.UTF_8).readLine())
+        .isEqualTo("done");
   }
 
   /** The step that each job has finished. */

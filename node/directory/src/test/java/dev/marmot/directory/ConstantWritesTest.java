@@ -7,8 +7,6 @@ import dev.marmot.raft.LogId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -32,19 +30,9 @@ final class ConstantWritesTest {
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  void everyCut_isAStateThatACrashCouldLeave() throws IOException {
-    Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("minutes", 0)));
-    long from = Long.getLong("seed", Long.getLong("from", 1));
-    long seed = from;
-    for (; seed < from + Long.getLong("count", 1) || Instant.now().isBefore(end); seed++) {
-      try {
-        play(seed, Set.of());
-      } catch (AssertionError | IOException | RuntimeException e) {
-        throw new AssertionError("seed " + seed, e);
-      }
-    }
-    System.out.printf(
-        "seeds %d to %d: %,d cuts checked, %,d pauses%n", from, seed - 1, cuts, pauses);
+  void everyCut_isAStateThatACrashCouldLeave() {
+    String seeds = Seeds.play(1, seed -> play(seed, Set.of()));
+    System.out.printf("%s: %,d cuts checked, %,d pauses%n", seeds, cuts, pauses);
   }
 
   @Test
@@ -57,7 +45,7 @@ final class ConstantWritesTest {
   private void play(long seed, Set<DirectoryRule> leftOut) throws IOException {
     Path home = folder.resolve("cluster");
     try (TestCluster cluster = new TestCluster(home, 2, new Random(seed));
-        BusyApplication application = new BusyApplication(seed, folder)) {
+        BusyApplication application = new BusyApplication("test_application.py", seed, folder)) {
       cluster.leftOut = leftOut;
       cluster.pause = application::pause;
       cluster.startWith(cluster.node(1));

@@ -8,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -43,14 +42,8 @@ final class DatabaseImageTest {
     sqlite.run(database, "UPDATE t SET data = randomblob(3000) WHERE id = " + id);
   }
 
-  private DatabaseImage open(Optional<WalIndex> since) throws IOException {
-    return DatabaseImage.open(tree, NAME, since, false);
-  }
-
-  private Optional<WalIndex> index() throws IOException {
-    try (DatabaseImage image = open(Optional.empty())) {
-      return image.index();
-    }
+  private DatabaseImage open() throws IOException {
+    return DatabaseImage.open(tree, NAME, DatabaseImage.Known.NOTHING, false);
   }
 
   private static String hash(DatabaseImage image) throws IOException {
@@ -62,24 +55,21 @@ final class DatabaseImageTest {
   }
 
   @Test
-  void restartOfTheLog_givesTheChangedPagesUnlessACommitWasOverwritten() throws IOException {
+  void restartOfTheLog_replacesTheFramesOfAnEarlierImage() throws IOException {
     sqlite.run(database, "PRAGMA journal_mode=WAL");
     update(1);
     update(2);
-    Optional<WalIndex> before = index();
+    DatabaseImage.Known before;
+    try (DatabaseImage image = open()) {
+      before = new DatabaseImage.Known(image.frames(), false);
+    }
     update(10);
     sqlite.run(database, "PRAGMA wal_checkpoint(RESTART)");
-    update(20);
-    try (DatabaseImage image = open(before)) {
-      assertThat(image.changed().orElseThrow().cardinality()).isEqualTo(2);
-      assertThat(hash(image)).isEqualTo(sqlite.hash(database));
-    }
-
-    update(21);
-    update(22);
-    try (DatabaseImage image = open(before)) {
-      assertThat(image.changed()).isEmpty();
-      assertThat(hash(image)).isEqualTo(sqlite.hash(database));
+    for (int id = 20; id < 24; id++) {
+      update(id);
+      try (DatabaseImage image = DatabaseImage.open(tree, NAME, before, false)) {
+        assertThat(hash(image)).isEqualTo(sqlite.hash(database));
+      }
     }
   }
 
@@ -89,7 +79,7 @@ final class DatabaseImageTest {
     update(1);
     String committed = sqlite.hash(database);
     sqlite.run(database, "BEGIN", "UPDATE t SET data = randomblob(3000)");
-    try (DatabaseImage image = open(Optional.empty())) {
+    try (DatabaseImage image = open()) {
       assertThat(hash(image)).isEqualTo(committed);
       assertThat(image.isCommitPending()).isTrue();
     }
@@ -105,7 +95,7 @@ final class DatabaseImageTest {
     update(1);
     sqlite.run(database, "BEGIN", "UPDATE t SET data = randomblob(3000)");
     String read;
-    try (DatabaseImage image = open(Optional.empty())) {
+    try (DatabaseImage image = open()) {
       read = hash(image);
     }
     sqlite.close(database);
@@ -124,11 +114,11 @@ final class DatabaseImageTest {
         "INSERT INTO t SELECT NULL, data FROM t");
     byte[] halfDone = Files.readAllBytes(database);
     assertThat(Listing.hash(halfDone)).isNotEqualTo(committed);
-    try (DatabaseImage image = open(Optional.empty())) {
+    try (DatabaseImage image = open()) {
       assertThat(hash(image)).isEqualTo(committed);
     }
     sqlite.close();
-    try (DatabaseImage image = open(Optional.empty())) {
+    try (DatabaseImage image = open()) {
       assertThat(hash(image)).isEqualTo(committed);
     }
     assertThat(database).as("the application's own file").hasBinaryContent(halfDone);
@@ -144,14 +134,14 @@ final class DatabaseImageTest {
         "PRAGMA cache_size=1",
         "BEGIN",
         "UPDATE t SET data = randomblob(3000)");
-    assertThatThrownBy(() -> open(Optional.empty())).isInstanceOf(BusyDatabaseException.class);
+    assertThatThrownBy(() -> open()).isInstanceOf(BusyDatabaseException.class);
   }
 
   @Test
   void checkpointDuringARead_succeedsAndVoidsIt() throws IOException {
     sqlite.run(database, "PRAGMA journal_mode=WAL", "PRAGMA busy_timeout=0");
     update(1);
-    try (DatabaseImage image = open(Optional.empty())) {
+    try (DatabaseImage image = open()) {
       update(2);
       assertThat(image.isUndisturbed()).isTrue();
       assertThat(sqlite.run(database, "PRAGMA wal_checkpoint(TRUNCATE)")).isEqualTo("0");

@@ -406,10 +406,10 @@ final class DirectoryReplicaTest extends TwoNodes {
     try (FileChannel sparse =
         FileChannel.open(
             one.root.resolve("huge"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-      sparse.write(ByteBuffer.allocate(1), 16L << 30);
+      sparse.write(ByteBuffer.allocate(1), 1000L << 30);
     }
     assertThatThrownBy(() -> cluster.settle(one))
-        .hasMessageContaining("huge exceeds the limit of 16 GiB");
+        .hasMessageContaining("huge exceeds the limit of 1,000 GiB");
 
     Files.delete(one.root.resolve("huge"));
     write(one, "a", "small");

@@ -32,12 +32,22 @@ final class DirectorySimulationTest {
     assertThat(confirmed).isPositive();
   }
 
-  /** Its application never writes during a cut, so other tests leave out the rules for that. */
+  /**
+   * Its application is small and never writes during a cut, so other tests leave out the rules for
+   * that.
+   */
   @Tag("slow")
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"PAUSE_TO_SETTLE", "REREAD_PENDING_COMMITS"})
+      names = {
+        "PAUSE_TO_SETTLE",
+        "REREAD_PENDING_COMMITS",
+        "ACCOUNT_FOR_WRITES",
+        "REUSED_FREE_PAGES",
+        "COUNT_COMMITS",
+        "SEED_BEFORE_SERVING"
+      })
   void withoutARule_aScheduleFails(DirectoryRule rule) throws IOException {
     try (SqlProcess sqlite = new SqlProcess(folder)) {
       assertThatThrownBy(

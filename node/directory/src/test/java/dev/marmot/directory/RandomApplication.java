@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +82,7 @@ final class RandomApplication {
   private void changeFile(Path root) throws IOException {
     Path path = place(root);
     boolean regular = Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS);
-    int kind = chance.nextInt(9);
+    int kind = chance.nextInt(12);
     if (kind < 3 && regular) {
       try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
         long at = chance.nextLong(file.size() + 1);
@@ -94,7 +95,7 @@ final class RandomApplication {
     } else if (kind == 3 && regular) {
       Files.setPosixFilePermissions(
           path, PosixFilePermissions.fromString(any(List.of("rw-------", "rwxr-xr-x"))));
-    } else if (kind == 4) {
+    } else if (kind == 4 || kind >= 9) {
       Path target = place(root);
       if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
           && !target.startsWith(path)
@@ -125,6 +126,7 @@ final class RandomApplication {
   private byte[] bytes() {
     byte[] bytes = new byte[any(List.of(0, 7, 7, 65_536, 100_000, 900_000))];
     chance.nextBytes(bytes);
+    Arrays.fill(bytes, bytes.length / any(List.of(1, 1, 3, 1_000_000)), bytes.length, (byte) 0);
     return bytes;
   }
 

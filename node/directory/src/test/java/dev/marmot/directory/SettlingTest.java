@@ -135,7 +135,7 @@ final class SettlingTest extends TwoNodes {
     assertThatThrownBy(
             () ->
                 cutWithAPause(
-                    () -> shell(one.root, "truncate -s 17G huge"), () -> resumed.set(true)))
+                    () -> shell(one.root, "truncate -s 1001G huge"), () -> resumed.set(true)))
         .hasMessageContaining("exceeds the limit");
     assertThat(resumed).isTrue();
   }

@@ -36,6 +36,7 @@ final class TestCluster implements AutoCloseable {
   Set<String> mapped = Set.of();
   Supplier<Runnable> pause = () -> () -> {};
   int pauses;
+  long fetches;
 
   /** Runs before the primary reads any path, among other moments. */
   Runnable onRead = () -> {};
@@ -110,6 +111,14 @@ final class TestCluster implements AutoCloseable {
       return replica().view();
     }
 
+    long readBytes() {
+      return view().totals().getReadBytes();
+    }
+
+    long capturedBytes() {
+      return view().totals().getCapturedBytes();
+    }
+
     boolean isServing() {
       return isUp() && view().serving() && view().state().getTerm() == term;
     }
@@ -168,6 +177,7 @@ final class TestCluster implements AutoCloseable {
               .toCompletableFuture();
       calls.removeIf(CompletableFuture::isDone);
       calls.add(call);
+      fetches += method.equals("directory-blocks") ? 1 : 0;
       return call;
     }
 
@@ -190,6 +200,11 @@ final class TestCluster implements AutoCloseable {
     @Override
     public boolean replicatesOwners() {
       onRead.run();
+      return owners;
+    }
+
+    @Override
+    public boolean knowsReferences() {
       return owners;
     }
 

@@ -27,7 +27,10 @@ final class ProxyAssembly {
 
   ProxyAssembly(NodeConfig config) {
     this.config = config;
-    this.upstream = new Upstream(config.availability().proxy().map(ProxyConfig::application));
+    this.upstream =
+        new Upstream(
+            config.availability().proxy().map(ProxyConfig::application),
+            config.availability().directory().map(any -> config.raft().directory()));
   }
 
   Upstream upstream() {

@@ -24,7 +24,7 @@ final class DirectoryVerdict {
           .addFindingsBuilder()
           .setLevel("WARNING")
           .setSubject(path)
-          .setWhat("it would be read whole after each commit; switch it to WAL mode");
+          .setWhat("it would be read whole after each commit; remove its other hard links");
     }
     DoctorVerdict.Builder verdict =
         report

@@ -45,6 +45,8 @@ public enum WireFeature {
 
   /** Owners of files, and the top directory, in cuts: an older node would not apply them. */
   OWNERS(5),
+  /** Renames, and blocks without data, in cuts: an older node would lack their content. */
+  BLOCK_REFERENCES(5),
 
   /** Patches of only some unique columns: an older node would overwrite or undo the others. */
   SEPARATE_UNIQUE_COLUMNS(5),

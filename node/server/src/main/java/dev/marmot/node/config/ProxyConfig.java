@@ -34,7 +34,8 @@ public record ProxyConfig(
    * Time-outs and limits. Immutable.
    *
    * @param hold of a request for a primary or the application, and of a response for a majority
-   * @param handover how much longer a request waits while the primary's application exits
+   * @param handover how much longer a request waits while the primary's application exits, and a
+   *     response behind a large change
    * @param timeout of a connection on which nothing is sent
    */
   public record Bounds(
@@ -57,7 +58,7 @@ public record ProxyConfig(
         spec,
         "proxy-hold",
         "TIME",
-        "Maximum wait for a primary, application or majority; default 15s, plus the time that the application takes to exit at a handover.");
+        "Maximum wait for a primary, application or majority; default 15s, plus the time that the application takes to exit at a handover, or a large change of --data-dir to replicate.");
     NodeOptions.value(spec, "proxy-timeout", "TIME", "Idle time-out; default 60s.");
     NodeOptions.value(spec, "proxy-max-body", "SIZE", "Request body limit; default none.");
     NodeOptions.value(

@@ -200,6 +200,11 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
     }
 
     @Override
+    public boolean knowsReferences() {
+      return format.allows(WireFeature.BLOCK_REFERENCES);
+    }
+
+    @Override
     public boolean isEligible() {
       return application.mayRun().getAsBoolean();
     }
@@ -345,11 +350,12 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   public Optional<String> stall() {
     DirectoryView view = view();
     long position = view.state().getPosition();
-    if (view.serving() || position != applied || position >= newestPosition()) {
-      applied = position;
+    boolean elected = view.state().getPrimary() == self && view.caughtUp();
+    long done = position + (elected ? progress() : 0); // its first cut can take long
+    if (view.serving() || done != applied || position >= newestPosition()) {
+      applied = done;
       appliedAt = Lease.now();
     }
-    boolean elected = view.state().getPrimary() == self && view.caughtUp();
     return Lease.now() - appliedAt > STALL_MILLIS
         ? Optional.of("it applies nothing")
         : view.obstacle().filter(why -> elected);
@@ -369,6 +375,11 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   @Override
   public Supplier<CompletableFuture<Long>> begin() {
     return replica.begin();
+  }
+
+  @Override
+  public long progress() {
+    return replica.progress();
   }
 
   @Override

@@ -130,6 +130,26 @@ final class StateMeters {
         "marmot.directory.missing.bytes",
         "Data that this node has yet to write to `--data-dir`",
         s -> s.getDirectory().getMissingBytes());
+    gauge(
+        "marmot.directory.set.aside.bytes",
+        "Size of the files that this node has set aside",
+        s -> s.getDirectory().getSetAsideBytes());
+    counter(
+        "marmot.directory.read.bytes",
+        "Data read from `--data-dir` to find its changes",
+        s -> s.getDirectory().getReadBytes());
+    counter(
+        "marmot.directory.captured.bytes",
+        "Changes that this node has sent as the primary, before compression",
+        s -> s.getDirectory().getCapturedBytes());
+    counter(
+        "marmot.directory.full.reads",
+        "Comparisons of all pages of a database",
+        s -> s.getDirectory().getFullReads());
+    counter(
+        "marmot.directory.partial.reads",
+        "Comparisons of only the pages that a database's journal or log named",
+        s -> s.getDirectory().getPartialReads());
   }
 
   private void conflictArchive() {

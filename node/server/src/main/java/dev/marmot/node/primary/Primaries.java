@@ -323,6 +323,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   }
 
   @Override
+  public long progress() {
+    return replica.progress();
+  }
+
+  @Override
   public Receipt begin() {
     return replica.begin()::get;
   }

@@ -35,6 +35,11 @@ public interface WriteAccess {
   /** Call before the application sees a request. */
   Receipt begin();
 
+  /** Rises while confirmations wait behind a large change that is advancing. */
+  default long progress() {
+    return 0;
+  }
+
   /** Completes when this node's file has reached a position. The caller sets the time limit. */
   CompletableFuture<Long> reached(long position);
 

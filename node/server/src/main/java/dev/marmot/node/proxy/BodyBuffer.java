@@ -97,6 +97,16 @@ final class BodyBuffer {
         });
   }
 
+  /** Like {@link #next}, but it lingers for a full part. */
+  Future<ProxyPart.Builder> nextFull() {
+    return first()
+        .compose(
+            part ->
+                part.getData().isEmpty() && !part.getLast()
+                    ? next()
+                    : Future.succeededFuture(part));
+  }
+
   /** Waits for bytes or the end. */
   Future<ProxyPart.Builder> next() {
     return ended || failure != null || !data.isEmpty() ? take() : await().compose(woken -> take());

@@ -21,8 +21,10 @@ final class BodyMemory {
 
   private static final int LARGE_BODIES = 32;
   private static final int READS_AT_ONCE = 4;
+  private static final int PARTS_AHEAD = 96;
 
   private final Set<BodyBuffer> large = new HashSet<>();
+  private int partsAhead;
 
   /** Call before the first read: Netty would read up to 1 MiB before a pause takes effect. */
   static void limitReads(HttpConnection connection) {
@@ -47,5 +49,16 @@ final class BodyMemory {
 
   void release(BodyBuffer body) {
     large.remove(body);
+  }
+
+  /** Whether a {@link ResponseQueue} may keep one more part. */
+  boolean reservePart() {
+    boolean free = partsAhead < PARTS_AHEAD;
+    partsAhead += free ? 1 : 0;
+    return free;
+  }
+
+  void releaseParts(int count) {
+    partsAhead -= count;
   }
 }

@@ -21,6 +21,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -105,8 +107,13 @@ final class LocalApplication {
   /**
    * @param needsWriter whether the request may run only while this node is serving
    */
-  Exchange exchange(boolean needsWriter) {
-    return new LocalExchange(loop, this, needsWriter);
+  Exchange exchange(ProxyRequest head, boolean needsWriter) {
+    LocalExchange exchange = new LocalExchange(loop, this, needsWriter);
+    return upstream
+        .spool()
+        .filter(directory -> BatchedUpload.suits(head))
+        .<Exchange>map(directory -> new BatchedUpload(loop, exchange, directory))
+        .orElse(exchange);
   }
 
   /** Completes when the file holds what the client has written before. */
@@ -188,12 +195,29 @@ final class LocalApplication {
 
   Future<Long> confirm(WriteAccess.Receipt receipt) {
     long start = System.nanoTime();
-    return loop.adopt(receipt.confirm(), config.bounds().hold())
+    return await(receipt.confirm(), config.bounds().handover())
         .andThen(done -> meters.confirmed(System.nanoTime() - start))
         .recover(
             failure ->
                 Future.failedFuture(
                     ProxyFault.unknown(ProxyFault.UNAVAILABLE, unconfirmed(failure), failure)));
+  }
+
+  /** Waits longer than the hold, within a limit, for as long as a large change advances. */
+  private Future<Long> await(CompletableFuture<Long> confirmed, Duration longer) {
+    Duration hold = config.bounds().hold();
+    long before = access.progress();
+    return loop.adopt(confirmed.copy(), hold)
+        .recover(
+            failure -> {
+              if (failure instanceof TimeoutException
+                  && longer.compareTo(hold) > 0
+                  && access.progress() > before + 1) {
+                return await(confirmed, longer.minus(hold));
+              }
+              confirmed.completeExceptionally(failure); // frees its resources
+              return Future.failedFuture(failure);
+            });
   }
 
   private static String unconfirmed(Throwable failure) {

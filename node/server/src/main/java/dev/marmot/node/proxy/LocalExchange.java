@@ -28,6 +28,7 @@ final class LocalExchange implements Exchange {
   private final Promise<ProxyResponse> head = Promise.promise();
   private final Abort abort = new Abort();
   private final BodyBuffer body;
+  private final ResponseQueue parts;
   private final long begunNanos = System.nanoTime();
   private @Nullable Sent sent;
   private long reached;
@@ -46,6 +47,7 @@ final class LocalExchange implements Exchange {
     // connection.
     this.body =
         new BodyBuffer(loop, reading -> sent().socket().channel().config().setAutoRead(reading));
+    this.parts = new ResponseQueue(loop.memory(), this::readPart, this::confirm);
   }
 
   boolean needsWriter() {
@@ -206,9 +208,15 @@ final class LocalExchange implements Exchange {
 
   @Override
   public Future<ProxyPart> read() {
-    boolean first = !headRead;
-    headRead = true;
-    return abort.guard(() -> (first ? readHead() : body.next()).compose(this::confirm));
+    return abort.guard(parts::next);
+  }
+
+  private Future<ProxyPart.Builder> readPart(boolean ahead) {
+    if (!headRead) {
+      headRead = true;
+      return readHead();
+    }
+    return ahead ? body.nextFull() : body.next();
   }
 
   private Future<ProxyPart.Builder> readHead() {
@@ -237,6 +245,7 @@ final class LocalExchange implements Exchange {
       var unused = sent.socket().close();
     }
     body.discard();
+    parts.close();
     application.closed(this);
     abort.fail(
         sent == null

@@ -56,7 +56,7 @@ final class ProxyCalls {
     }
     if (call.getPart().hasRequest()) {
       close(id);
-      served.put(id, new Served(application.exchange(true)));
+      served.put(id, new Served(application.exchange(call.getPart().getRequest(), true)));
     }
     return Future.succeededFuture()
         .compose(unused -> step(call))

@@ -68,7 +68,7 @@ final class RoutedExchange implements Exchange {
               chosen.close();
               if (fault.isRetryable()) {
                 current = null;
-                retry(first, fault, chosen instanceof LocalExchange);
+                retry(first, fault, !(chosen instanceof RemoteExchange));
               } else {
                 opened.fail(fault);
               }

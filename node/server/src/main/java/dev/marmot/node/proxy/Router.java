@@ -50,11 +50,11 @@ final class Router {
     View view = access.view();
     boolean anywhere = !request.getWrites() && !config.routing().forwardAll();
     if (view.serving() || application.isHandingOver()) {
-      return Optional.of(application.exchange(!anywhere));
+      return Optional.of(application.exchange(request, !anywhere));
     }
     Optional<NodeId> primary = view.primary().filter(node -> view.role() == WriterRole.STANDBY);
     if (anywhere && view.readable() && !(preferPrimary && primary.isPresent())) {
-      return Optional.of(application.exchange(false));
+      return Optional.of(application.exchange(request, false));
     }
     return primary.map(forwarder::exchange);
   }

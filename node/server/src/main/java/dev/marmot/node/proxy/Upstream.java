@@ -1,6 +1,7 @@
 package dev.marmot.node.proxy;
 
 import dev.marmot.node.config.Address;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -10,6 +11,7 @@ import java.util.OptionalLong;
  */
 public final class Upstream {
   private final Optional<Address> address;
+  private final Optional<Path> spool;
   private volatile State state = State.OPEN;
   private OptionalLong stalledSince = OptionalLong.empty();
   private OptionalLong lastProgress = OptionalLong.empty();
@@ -27,7 +29,19 @@ public final class Upstream {
    * @param address empty without a proxy
    */
   public Upstream(Optional<Address> address) {
+    this(address, Optional.empty());
+  }
+
+  /**
+   * @param spool where large uploads wait, if the application's files replicate
+   */
+  public Upstream(Optional<Address> address, Optional<Path> spool) {
     this.address = address;
+    this.spool = spool;
+  }
+
+  Optional<Path> spool() {
+    return spool;
   }
 
   public Optional<Address> address() {

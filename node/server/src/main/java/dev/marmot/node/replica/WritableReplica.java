@@ -77,4 +77,9 @@ public interface WritableReplica extends Replica {
    * Runs a wait as a client's, so that the replica does not keep it waiting for the application.
    */
   void asClient(Runnable wait);
+
+  /** See {@link WriteAccess#progress}. */
+  default long progress() {
+    return 0;
+  }
 }

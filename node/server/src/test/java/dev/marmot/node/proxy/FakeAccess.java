@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** A node's role and confirmations, as a test sets them. */
@@ -23,6 +24,7 @@ final class FakeAccess implements WriteAccess {
   final BlockingQueue<CompletableFuture<Long>> confirmations = new LinkedBlockingQueue<>();
   final BlockingQueue<CompletableFuture<Long>> positionWaits = new LinkedBlockingQueue<>();
   volatile boolean confirmsAtOnce = true;
+  volatile LongSupplier progress = () -> 0;
   private volatile View view = new View(WriterRole.WRITER, Optional.empty(), 0, true, true);
 
   void become(WriterRole role, int primary, boolean serving) {
@@ -54,6 +56,11 @@ final class FakeAccess implements WriteAccess {
   @Override
   public void beforeRelease(Supplier<? extends CompletionStage<?>> step) {
     steps.add(step);
+  }
+
+  @Override
+  public long progress() {
+    return progress.getAsLong();
   }
 
   @Override

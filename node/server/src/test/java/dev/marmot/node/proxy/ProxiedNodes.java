@@ -18,6 +18,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Path;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -43,10 +44,12 @@ final class ProxiedNodes implements AutoCloseable {
   /** For limits that no options give. */
   UnaryOperator<ProxyConfig.Bounds> bounds = UnaryOperator.identity();
 
+  Optional<Path> spool = Optional.empty();
+
   final class Proxied {
     final FakeAccess access = new FakeAccess();
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    final Upstream upstream = new Upstream(Optional.empty());
+    final Upstream upstream = new Upstream(Optional.empty(), spool);
     final HttpProxy proxy;
     final PeerServer peers;
     ServerSocket application = keep(new ServerSocket(0, 50, LOOPBACK));
