@@ -15,7 +15,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -110,12 +109,18 @@ final class ForeignKeyRepair {
         && children.computeIfAbsent(row.table(), table -> !checks.references(row).isEmpty());
   }
 
-  /** Call before the row is deleted. */
-  void removing(ReplicaRow row, boolean lost) {
+  /**
+   * Call before the row is deleted.
+   *
+   * @param claims whether the change set updates a UNIQUE value, whose undo may need the row back
+   */
+  void removing(ReplicaRow row, boolean lost, boolean claims) {
     if (enabled && checks.isReferenced(row.image())) {
       row.stored()
           .or(() -> row.parked().map(parked -> tx.row(parked.image()).image()))
           .ifPresent(lost ? this::displaced : this::removed);
+    } else if (claims && checks.any() && checks.isReferenced(row.image())) {
+      row.stored().ifPresent(moves::deleted);
     }
   }
 
@@ -363,7 +368,8 @@ final class ForeignKeyRepair {
             .filter(
                 it ->
                     it.tombstone()
-                        || (it.shape().equals(child.shape()) && !hasReference(it, orphan)))
+                        ? !(alone && window.moves().arrival(child).isPresent())
+                        : it.shape().equals(child.shape()) && !hasReference(it, orphan))
             .findFirst()
             .or(
                 () ->
@@ -519,9 +525,9 @@ final class ForeignKeyRepair {
             && (orphan.replacement().contains(SqliteValue.Null.NULL) || !hasNewKey(orphan))
             && !orphan.replacement().isEmpty()
             && repoint(child, orphan.places(), orphan.replacement());
-    if (moved && !cleared && remedy == Remedy.REPLACE) {
-      // A constraint refuses the default.
-      if (undoMove(orphan, child, before)) {
+    if (moved && !cleared) {
+      // A constraint may have refused the default.
+      if (remedy == Remedy.REPLACE && undoMove(orphan, child, before)) {
         return;
       }
       detach(orphan);
@@ -555,9 +561,10 @@ final class ForeignKeyRepair {
 
   /** The key that the parent has now, if the child is to follow it. */
   private Optional<List<SqliteValue>> newKey(Orphan orphan) {
-    if (!orphan.cascadesUpdates()) {
-      return Optional.empty();
-    }
+    return orphan.cascadesUpdates() ? presentKey(orphan) : Optional.empty();
+  }
+
+  private Optional<List<SqliteValue>> presentKey(Orphan orphan) {
     if (!orphan.toPrimaryKey()) {
       return newValues(orphan);
     }
@@ -624,13 +631,16 @@ final class ForeignKeyRepair {
     return orphan.replacement().isEmpty() && restoreParent(orphan, parent);
   }
 
-  /** An old child has no parent to return to. It loses the reference, or gets this parent back. */
+  /**
+   * An old child has no parent to return to. It loses the reference, follows this parent to its new
+   * key, or gets it back.
+   */
   void detach(Orphan orphan) {
-    List<SqliteValue> nulls = Collections.nCopies(orphan.places().size(), SqliteValue.Null.NULL);
+    RowImage child = tx.row(orphan.child()).stored().orElse(orphan.child());
+    boolean nullable = orphan.replacement().contains(SqliteValue.Null.NULL);
     if (orphan.remedy() != Remedy.REPORT
-        && (orphan.isInKey()
-            || !repoint(
-                tx.row(orphan.child()).stored().orElse(orphan.child()), orphan.places(), nulls))) {
+        && !(nullable && repoint(child, orphan.places(), orphan.replacement()))
+        && presentKey(orphan).filter(key -> repoint(child, orphan.places(), key)).isEmpty()) {
       var unused = restoreParent(orphan, orphan.parent());
     }
   }

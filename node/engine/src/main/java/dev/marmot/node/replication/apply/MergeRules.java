@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.apply;
 
+import com.google.common.base.Suppliers;
 import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.node.replication.apply.RowState.Local;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,7 @@ final class MergeRules {
   private final PendingRebase rebase;
   private final KeyChanges keys;
   private final CheckRepair checks;
+  private final Supplier<Boolean> claims;
   private final List<Resolution> resolved = new ArrayList<>();
 
   /** The patches that have told the before-image of a pending row, and so whether it was moved. */
@@ -49,6 +52,11 @@ final class MergeRules {
     this.tx = tx;
     this.target = tx.merging().orElseThrow();
     this.applying = applying;
+    this.claims =
+        Suppliers.memoize(
+            () ->
+                changes.rows().stream()
+                    .anyMatch(row -> row.edit().isPatch() && row.edit().claims()));
 
     ForeignKeyRepair.Cause cause =
         new ForeignKeyRepair.Cause(
@@ -144,7 +152,7 @@ final class MergeRules {
       }
       orderedIsUnknown(row);
     } else if (result.tombstone() && local == null) {
-      repair.removing(tx.row(result), applying.own());
+      repair.removing(tx.row(result), applying.own(), claims.get());
     } else if (applying.own() && before != null && sent.edit().claims()) {
       unique.merged(before, tx.row(result));
     } else if (!applying.own()
