@@ -43,6 +43,11 @@ final class Capture {
    */
   private static final long LOCK_AFTER_MILLIS = 2_000;
 
+  // A burst writes a file of more than so many bytes, for at most so long, without such a gap.
+  private static final long BURST_BYTES = 256 << 10;
+  private static final long BURST_MILLIS = 2_000;
+  private static final long QUIET_MILLIS = 100;
+
   private static final long LOCK_WARNING_MILLIS = 5_000;
   private static final long UNSETTLED_WARNING_MILLIS = 60_000;
 
@@ -78,6 +83,7 @@ final class Capture {
     boolean awaited;
     boolean needsPause;
     int rounds;
+    long quietAt;
 
     Attempt(long began) {
       this.began = began;
@@ -142,6 +148,9 @@ final class Capture {
 
   private boolean settle(CutWriter cut) throws IOException {
     Set<String> changed = takeChanges();
+    if (awaitsLargeFile(changed)) {
+      return false;
+    }
     // A pause cannot end a long transaction, but it can fall between two short ones.
     attempt.busy.ifPresent(
         path ->
@@ -173,6 +182,23 @@ final class Capture {
       resumedAt = parts.now();
       pausedFor = resumedAt - start;
     }
+  }
+
+  /**
+   * A cut for which no response waits lets a burst of writes end, so that it reads the file once.
+   */
+  private boolean awaitsLargeFile(Set<String> changed) throws IOException {
+    if (attempt.awaited || attempt.rounds > 0 || age() > BURST_MILLIS) {
+      return false;
+    }
+    for (String path : changed) {
+      if (tree.root().resolve(path).toFile().length() > BURST_BYTES
+          && !DatabaseFiles.isDatabase(tree, path)) {
+        attempt.quietAt = parts.now() + QUIET_MILLIS;
+        break;
+      }
+    }
+    return parts.now() < attempt.quietAt;
   }
 
   private boolean settlePaused(CutWriter cut) throws IOException {

@@ -149,6 +149,9 @@ final class Inotify implements Closeable {
   }
 
   private void readUntilClosed() {
+    if (!Libc.wakePromptly()) {
+      log.atDebug().log("the events keep the default priority");
+    }
     while (read()) {
       // So that a busy writer does not wake it for each event.
       LockSupport.parkNanos(urgent.isEmpty() ? GATHER_NANOS : URGENT_GATHER_NANOS);

@@ -27,6 +27,10 @@ final class Libc {
   private static final int ENOTDIR = 20;
   private static final int ELOOP = 40;
   private static final int WORKING_DIRECTORY = -100;
+  private static final long SCHED_SETATTR = Platform.isARM() ? 274 : 314;
+  private static final long SCHED_FIFO = 1;
+  private static final long RESET_ON_FORK = 1;
+  private static final long KEEP_POLICY = 8;
 
   static {
     // JNA would unpack itself into the home directory, which may be the replicated one.
@@ -65,6 +69,23 @@ final class Libc {
   private static native int utimensat(int directory, byte[] path, long[] times, int flags);
 
   private static native int open(byte[] path, int flags);
+
+  private static native long syscall(long number, long thread, long[] attributes, long flags);
+
+  private static native int getpriority(int which, int who);
+
+  /**
+   * Lets this thread preempt others when it wakes (sched_setattr(2)). It gets the lowest real-time
+   * priority if this process may set that, and otherwise the shortest time slice, which counts from
+   * Linux 6.12 on. Returns whether Linux accepts either.
+   */
+  static boolean wakePromptly() {
+    // A struct sched_attr has size and policy, flags, nice value and priority, and the slice.
+    long[] realTime = {48 | SCHED_FIFO << 32, RESET_ON_FORK, 1L << 32, 0, 0, 0};
+    long[] shortSlice = {48, KEEP_POLICY, Integer.toUnsignedLong(getpriority(0, 0)), 100_000, 0, 0};
+    return syscall(SCHED_SETATTR, 0, realTime, 0) == 0
+        || syscall(SCHED_SETATTR, 0, shortSlice, 0) == 0;
+  }
 
   static int open(Path path, int flags) throws IOException {
     return check(open(name(path), flags), path);
