@@ -4,13 +4,13 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, disk, distance, durable, feed, join, large, merging, modes, pause, pure, restore, scale,
-               schema, search, speed, sweeps, tables, unchanged)
+from . import (answers, busy, directory, disk, distance, durable, feed, join, large, merging, modes, pause, pure,
+               restore, scale, schema, search, speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
-                "search": search, "merging": merging, "modes": modes, "durable": durable}
+                "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory}
 
 
 def measurement(name):
@@ -35,6 +35,7 @@ Measures clusters on this machine and prints the figures with their targets.
   speed  starts, latency of one-row commits, throughput of a bulk load (the default)
   modes  latency, throughput, CPU time and memory, with default options and with one primary (Linux)
   durable writes and reads of a small web application behind the proxy (Linux)
+  directory what each kind of change costs with --data-dir (Linux; needs 10 GiB times --scale)
   large  one transaction of a million rows into a table with four indexes, under load
   join   a node without a file joins a cluster with a database of 1 GiB, under load
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
@@ -69,6 +70,9 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--postgres", action="store_true",
                       help="modes, durable: run PostgreSQL too (needs Debian's package postgresql)")
     made.add_argument("--data-dir", action="store_true", help="durable: run a cluster with --data-dir too")
+    made.add_argument("--scale", type=int, default=1, choices=range(1, 16), metavar="TIMES",
+                      help="directory: the usual sizes, such as a database of 200 MiB (%(default)s)")
+    made.add_argument("--case", action="append", choices=directory.CASES, help="directory: run only this one")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,

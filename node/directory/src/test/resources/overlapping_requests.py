@@ -1,10 +1,13 @@
 """Several processes whose requests overlap on app.db, in the ways in which applications use SQLite.
 
-    write SEED   answers each line on its input when it is done: "burst" runs some requests in all processes,
-                 and "maintain" does now and then what needs the database alone
-    check SEED   answers each directory on its input with 0 if its database is at a commit
+    write SEED PROGRESS   answers each line on its input when it is done: "burst" runs some requests in all processes,
+                          and "maintain" does now and then what needs the database alone
+    check SEED PROGRESS   answers each directory on its input with the number of the commit at which its database is
+
+A request records the number of its commit in the file PROGRESS, as a response would acknowledge it.
 """
 import contextlib
+import mmap
 import multiprocessing
 import os
 import random
@@ -17,11 +20,13 @@ import time
 NAME = "app.db"
 FILLED = "replace(hex(zeroblob(size)), '00', n)"  # so that a stale overflow page shows
 TABLES = """CREATE TABLE t(id INTEGER PRIMARY KEY, n, size, data); CREATE INDEX by_n ON t(n);
-    CREATE TABLE total(n); INSERT INTO total VALUES(0); CREATE TABLE ballast(data);"""
-VERDICT = f"""SELECT (SELECT * FROM pragma_integrity_check), total(n) - (SELECT n FROM total), total(data != {FILLED})
-    FROM t"""
+    CREATE TABLE total(n, commits); INSERT INTO total VALUES(0, 0); CREATE TABLE ballast(data);"""
+VERDICT = f"""SELECT (SELECT * FROM pragma_integrity_check), total(n) - (SELECT n FROM total), total(data != {FILLED}),
+    (SELECT commits FROM total) FROM t"""
 JOURNALS = [["WAL"], ["DELETE"], ["WAL"], ["DELETE"], ["TRUNCATE"], ["PERSIST"], ["DELETE", "TRUNCATE", "PERSIST"],
             ["DELETE", "DELETE", "DELETE", "MEMORY"]]
+with open(sys.argv[3], "r+b") as progress:
+    ACKNOWLEDGED = memoryview(mmap.mmap(progress.fileno(), 0)).cast("q")
 
 
 def connect(path=NAME):
@@ -37,12 +42,16 @@ def change(chance):
 
 
 def transact(db, chance, end):
+    """Keeps what VERDICT checks."""
     db.executescript("BEGIN IMMEDIATE")
     for _ in range(chance.choice([1, 1, 1, 3, 15])):
         db.execute(change(chance))
         time.sleep(chance.choice([0] * 9 + [0.003]))  # lets a cut meet the open transaction
-    db.execute("UPDATE total SET n = (SELECT total(n) FROM t)")
+    db.execute("UPDATE total SET n = (SELECT total(n) FROM t), commits = commits + 1")
+    (number,), = db.execute("SELECT commits FROM total")
     db.execute(end)
+    if end == "COMMIT":
+        ACKNOWLEDGED[0] = number
 
 
 class Worker:
@@ -132,6 +141,7 @@ def maintain(pipes, chance, saved):
     kind = chance.randrange(3)
     if kind < 2:
         shutil.copyfile(*((NAME, saved) if kind else (saved, NAME)))
+        ACKNOWLEDGED[0] = 0
     tell(pipes, "burst" if kind < 2 else "monopolize")
 
 
@@ -167,8 +177,8 @@ def check():
             try:
                 verdict = db.execute(VERDICT).fetchone()
             except sqlite3.Error as damage:
-                verdict = damage
-        print(0 if verdict == ("ok", 0, 0) else f"damaged: {verdict!a}", flush=True)
+                verdict = (damage,)
+        print(verdict[3] if verdict[:3] == ("ok", 0, 0) else f"damaged: {verdict!a}", flush=True)
 
 
 if sys.argv[1] == "write":

@@ -177,6 +177,8 @@ final class DatabaseImage implements FileContent {
     index = live;
     length = live.frames() > 0 ? (long) live.pages() * pageSize : file.size();
     commitPending = log.isAheadOf(live);
+    salts = log.salts(); // a new index has none until its first commit
+
     int copied = Math.min(live.checkpointed(), live.frames());
     WalFile.Frames found =
         earlier != null
@@ -236,7 +238,7 @@ final class DatabaseImage implements FileContent {
     }
     return index()
         .filter(live -> commitPending)
-        .map(live -> List.of(live.salts(), (long) live.frames()));
+        .map(live -> List.of(salts, live.salts(), (long) live.frames()));
   }
 
   Optional<WalIndex> index() {

@@ -71,6 +71,7 @@ final class WalTracker implements Closeable {
     }
     if (log.file() != null && connections == null && index.open() != null) {
       connections = new FileLocks(index.path(), false);
+      doubtfulBatches = Inotify.BATCHES;
     }
   }
 

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.raft.LogId;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.ByteOrder;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -139,5 +141,31 @@ final class BusyApplication implements AutoCloseable {
   public void close() {
     kill();
     checker.destroyForcibly();
+  }
+
+  /** Checks each cut until these steps are confirmed. Returns the number of cuts. */
+  long confirm(
+      TestCluster cluster, TestCluster.Node primary, TestCluster.Node standby, List<Long> steps)
+      throws IOException {
+    long cuts = 0;
+    CompletableFuture<Long> confirmed = primary.replica().flush();
+    for (int round = 0; !confirmed.isDone(); round++) {
+      assertThat(round).as("rounds until a cut settles").isLessThan(5_000);
+      long before = standby.view().state().getCuts();
+      cluster.round();
+      while (standby.view().position() < standby.copies.committed(LogId.ORDER)) {
+        var unused = standby.replica().step();
+      }
+      assertThat(primary.view().warnings()).noneMatch(warning -> warning.contains("do not settle"));
+      assertThat(standby.view().state().getCuts())
+          .as("no cut goes unchecked")
+          .isBetween(before, before + 1);
+      if (standby.view().state().getCuts() > before || confirmed.isDone()) {
+        check(standby.root, confirmed.isDone() ? steps : List.of());
+        cuts += standby.view().state().getCuts() - before;
+      }
+    }
+    assertThat(confirmed).isCompleted();
+    return cuts;
   }
 }

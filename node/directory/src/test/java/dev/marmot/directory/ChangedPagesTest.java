@@ -3,7 +3,6 @@ package dev.marmot.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.raft.LogId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -46,7 +45,7 @@ final class ChangedPagesTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @EnumSource(names = {"ACCOUNT_FOR_WRITES", "REUSED_FREE_PAGES", "COUNT_COMMITS"})
+  @EnumSource(names = {"ACCOUNT_FOR_WRITES", "REUSED_FREE_PAGES"})
   void withoutARule_aPageIsMissed(DirectoryRule rule) {
     assertThatThrownBy(() -> Seeds.play(60, seed -> play(seed, Set.of(rule))))
         .hasMessageContaining("damaged:");
@@ -69,16 +68,7 @@ final class ChangedPagesTest {
         application.awaitDone();
         application.tell("burst");
         while (burst % 4 > 0 && application.isBusy()) {
-          long before = standby.view().state().getCuts();
-          var unused = primary.replica().flush();
-          cluster.round();
-          while (standby.view().position() < standby.copies.committed(LogId.ORDER)) {
-            var unusedPause = standby.replica().step();
-          }
-          if (standby.view().state().getCuts() > before) {
-            application.check(standby.root, List.of());
-            cuts++;
-          }
+          cuts += application.confirm(cluster, primary, standby, application.acknowledged());
         }
         application.awaitDone();
         cluster.settle(primary);

@@ -1,16 +1,13 @@
 package dev.marmot.directory;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.raft.LogId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,7 +54,8 @@ final class ConstantWritesTest {
         cluster.mapped = Files.exists(primary.root.resolve("index")) ? Set.of("index") : Set.of();
         List<Long> confirmed = List.of();
         for (int i = 0; i < CONFIRMATIONS_PER_TERM; i++) {
-          confirmed = confirm(cluster, primary, standby, application);
+          confirmed = application.acknowledged();
+          cuts += application.confirm(cluster, primary, standby, confirmed);
         }
         application.kill();
         primary.stop();
@@ -72,34 +70,5 @@ final class ConstantWritesTest {
     } finally {
       LongPaths.delete(home);
     }
-  }
-
-  /** Returns the steps that are confirmed. */
-  private List<Long> confirm(
-      TestCluster cluster,
-      TestCluster.Node primary,
-      TestCluster.Node standby,
-      BusyApplication application)
-      throws IOException {
-    List<Long> steps = application.acknowledged();
-    CompletableFuture<Long> confirmed = primary.replica().flush();
-    for (int round = 0; !confirmed.isDone(); round++) {
-      assertThat(round).as("rounds until a cut settles").isLessThan(5_000);
-      long before = standby.view().state().getCuts();
-      cluster.round();
-      while (standby.view().position() < standby.copies.committed(LogId.ORDER)) {
-        var unused = standby.replica().step();
-      }
-      assertThat(primary.view().warnings()).noneMatch(warning -> warning.contains("do not settle"));
-      assertThat(standby.view().state().getCuts())
-          .as("no cut goes unchecked")
-          .isBetween(before, before + 1);
-      if (standby.view().state().getCuts() > before || confirmed.isDone()) {
-        application.check(standby.root, confirmed.isDone() ? steps : List.of());
-        cuts += standby.view().state().getCuts() - before;
-      }
-    }
-    assertThat(confirmed).isCompleted();
-    return steps;
   }
 }

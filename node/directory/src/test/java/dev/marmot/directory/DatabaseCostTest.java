@@ -126,6 +126,19 @@ final class DatabaseCostTest extends TwoNodes {
   }
 
   @Test
+  void commitBetweenTheFirstTransactionsOfTwoLogs_isConfirmed() throws IOException {
+    run("PRAGMA journal_mode=WAL");
+    sqlite.close(database);
+    String[] begin = {"PRAGMA cache_size=1", "BEGIN", UPDATE + "0 OR id < 100"};
+    run(begin);
+    sqlite.run(database, "COMMIT");
+    sqlite.close(database);
+    run(begin);
+
+    assertEqualFiles();
+  }
+
+  @Test
   void formerPrimary_readsItsDatabaseOnce_andShowsWhatItSetsAside() throws IOException {
     one.stop();
     sqlite.run(database, UPDATE + 1000);

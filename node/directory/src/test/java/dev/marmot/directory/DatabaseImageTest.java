@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -71,6 +73,38 @@ final class DatabaseImageTest {
         assertThat(hash(image)).isEqualTo(sqlite.hash(database));
       }
     }
+  }
+
+  @Test
+  void trackerThatLagsBehindARestart_hasTheChangedPagesUnlessACommitWasOverwritten()
+      throws IOException {
+    sqlite.run(database, "PRAGMA journal_mode=WAL");
+    assertThat(pagesAfterARestart(1, Set.of())).isEqualTo(2);
+    assertThat(pagesAfterARestart(3, Set.of())).as("all").isEqualTo(50);
+    assertThat(pagesAfterARestart(3, Set.of(DirectoryRule.COUNT_COMMITS)))
+        .as("of four")
+        .isEqualTo(3);
+  }
+
+  private long pagesAfterARestart(int commits, Set<DirectoryRule> leftOut) throws IOException {
+    sqlite.run(database, "PRAGMA wal_checkpoint(TRUNCATE)");
+    update(1);
+    update(2);
+    BlockSet changed = new BlockSet();
+    try (WalTracker tracker = new WalTracker(database, 4096, changed, leftOut)) {
+      tracker.written();
+      tracker.batchEnded();
+      tracker.batchEnded();
+      changed.clear();
+      update(10);
+      sqlite.run(database, "PRAGMA wal_checkpoint(RESTART)");
+      for (int id = 20; id < 20 + commits; id++) {
+        update(id);
+      }
+      tracker.databaseWritten();
+      tracker.batchEnded();
+    }
+    return IntStream.range(0, 50).filter(changed::contains).count();
   }
 
   @Test
