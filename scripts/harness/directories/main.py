@@ -55,8 +55,9 @@ def _serve(home: Path, application: Django | Fossil, options: argparse.Namespace
             time.sleep(options.seconds)  # the load before the backup
             saved = list(acknowledged)
             took = seconds(lambda: primary.tell("snapshot", "save", str(home / "backup.db")))
-        print(f"  none of {len(visits)} requests and {len(uploads)} uploads failed; p50 {statistics.median(visits):.3f} s,"
-              f" at most {max(visits):.1f} s; {primary.count('fullReads')} full and {primary.count('partialReads')}"
+        print(f"  none of {len(visits)} requests and {len(uploads)} uploads failed;"
+              f" p50 {statistics.median(visits):.3f} s, at most {max(visits):.1f} s;"
+              f" {primary.count('fullReads')} full and {primary.count('partialReads')}"
               f" partial reads; the backup took {took:.0f} s", flush=True)
         primary.kill()
         _expect_writes("the next primary", application, site.primary().data, acknowledged)
@@ -74,7 +75,7 @@ def _found(site: Site) -> None:
     began, standby = time.monotonic(), site.hosts[1]
     for host in site.hosts:
         host.start()
-    wait(lambda: (standby.data / "film1").exists(), "the second file", LIMIT)
+    wait((standby.data / "film1").exists, "the second file", LIMIT)
     missing = standby.count("missingBytes")
     standby.kill()
     fetched = (standby.data / "film0").stat()
@@ -116,7 +117,7 @@ def main() -> None:
 Runs three servers with --data-dir and default options. Needs six times --mib of disk space.
 
   django, fossil  the application serves eight clients through uploads and a backup, and fails over
-  grown           a directory of ten times that size founds a cluster, fails over, and founds another from its backup""")
+  grown           ten times that size founds a cluster, fails over, and founds another from its backup""")
     made.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="all unless some are named")
     made.add_argument("--mib", type=int, default=2048, help="size of the database (%(default)s)")
     made.add_argument("--seconds", type=int, default=30, help="of load before the backup (%(default)s)")

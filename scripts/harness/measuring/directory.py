@@ -127,8 +127,8 @@ def _upload(site: Site, scale: int) -> None:
     read, everything = host.count("readBytes"), host.io("rchar")
     host.request("PUT", "/video", parts(), {"Content-Length": str(size * MIB)})
     read, everything = (host.count("readBytes") - read) // MIB, (host.io("rchar") - everything) // MIB
-    report(f"an upload of {size} MiB with a page view for each", f"{read} MiB of the file read, {everything} MiB in all",
-           "four times", read <= 4 * size)
+    report(f"an upload of {size} MiB with a page view for each",
+           f"{read} MiB of the file read, {everything} MiB in all", "four times", read <= 4 * size)
     (host.data / "video").unlink()
 
 
@@ -158,7 +158,8 @@ def _sparse(site: Site, scale: int) -> None:
     os.truncate(path, scale << 30)
     took = seconds(site.settle)
     most = max((host.data / "disk").stat().st_blocks for host in site.hosts) // 2
-    report(f"a sparse file of {scale} GiB with 1 MiB", f"{took:.1f} s, at most {most} KiB stored", "sparse", most < 2048)
+    report(f"a sparse file of {scale} GiB with 1 MiB", f"{took:.1f} s, at most {most} KiB stored",
+           "sparse", most < 2048)
     path.unlink()
 
 
@@ -173,8 +174,8 @@ def _large_file(site: Site, scale: int) -> None:
     os.sync()
     path = source.rename(site.primary().data / "film")
     took = seconds(site.settle)
-    report(f"a file of {scale} GiB; copying and syncing it twice", f"{size / took:.0f}; {size / floor:.0f} MiB/s", "half",
-           took <= 2 * floor)
+    report(f"a file of {scale} GiB; copying and syncing it twice", f"{size / took:.0f}; {size / floor:.0f} MiB/s",
+           "half", took <= 2 * floor)
     path.unlink()
 
 

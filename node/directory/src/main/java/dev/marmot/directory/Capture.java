@@ -63,7 +63,7 @@ final class Capture {
   private final Set<String> invalid = new HashSet<>();
 
   /** Those that were created, removed or renamed since the last round. */
-  private final Set<String> named = new HashSet<>();
+  private final List<String> named = new ArrayList<>();
 
   private final Map<String, Verification> rereads = new HashMap<>();
   private Attempt attempt = new Attempt(0);
@@ -95,7 +95,10 @@ final class Capture {
     this.tree = parts.tree();
     this.manifest = parts.manifest();
     this.reader = new PathReader(parts);
-    manifest.databases().forEach(item -> due.add(item.path())); // so that their pages are tracked
+    // So that their pages are tracked before the application starts.
+    manifest.databases().stream()
+        .filter(item -> item.entry().getLength() >= PageTracker.URGENT_BYTES)
+        .forEach(item -> due.add(item.path()));
   }
 
   void close() {

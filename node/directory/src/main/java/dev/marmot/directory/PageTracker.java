@@ -15,7 +15,7 @@ final class PageTracker implements Inotify.Observer {
   private static final Logger log = LoggerFactory.getLogger(PageTracker.class);
 
   /** Below this size, comparing all pages costs less than reading each event at once. */
-  private static final long URGENT_BYTES = 1 << 20;
+  static final long URGENT_BYTES = 1 << 20;
 
   private final Path path;
   private final int pageSize;

@@ -229,7 +229,9 @@ final class PathReader {
       } else {
         commitsPending.remove(path);
         keepContent();
-        if (before().getKind() == FileEntry.Kind.DATABASE && !databases.containsKey(path)) {
+        if (before().getKind() == FileEntry.Kind.DATABASE
+            && stat.length() >= PageTracker.URGENT_BYTES
+            && !databases.containsKey(path)) {
           database(before().getBlockSize()).beginAt(stat.stamp());
         }
       }

@@ -55,7 +55,7 @@ final class ChangedPagesTest {
     Path home = folder.resolve("cluster");
     try (TestCluster cluster = new TestCluster(home, 2, new Random(seed));
         BusyApplication application =
-            new BusyApplication("overlapping_requests.py", seed, folder)) {
+            new BusyApplication("test_requests.py", seed, folder)) {
       TestCluster.Node primary = cluster.node(1);
       TestCluster.Node standby = cluster.node(2);
       cluster.leftOut = leftOut;

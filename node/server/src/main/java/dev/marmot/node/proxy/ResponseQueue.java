@@ -34,9 +34,7 @@ final class ResponseQueue {
 
   /** Reads the application's next part. */
   interface Source {
-    /**
-     * @param ahead whether it may take a moment to fill the part
-     */
+    /** Ahead of the client, it may take a moment to fill the part. */
     Future<ProxyPart.Builder> read(boolean ahead);
   }
 

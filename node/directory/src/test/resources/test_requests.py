@@ -34,6 +34,7 @@ def connect(path=NAME):
 
 
 def change(chance):
+    """Deletes fill the free list, from which later rows take their pages."""
     first = chance.randrange(60)
     if chance.randrange(4) == 0:
         return f"DELETE FROM t WHERE id BETWEEN {first} AND {first + chance.randrange(9)};"
@@ -61,12 +62,14 @@ class Worker:
         self.chance, self.db = random.Random(chance.random()), None
         self.journals = journals
         self.closes = chance.choice([1, 1, 1, 0.2, 0])
-        self.settings = (f"PRAGMA secure_delete={chance.choice([0, 0, 1])}; PRAGMA cache_size={chance.choice([3, 999])};"
+        self.settings = (f"PRAGMA secure_delete={chance.choice([0, 0, 1])};"
+                         f"PRAGMA cache_size={chance.choice([3, 999])};"
                          f"PRAGMA wal_autocheckpoint={chance.choice([10, 1000])};"
                          f"PRAGMA journal_size_limit={chance.choice([-1, -1, 0])};"
                          f"PRAGMA synchronous={chance.choice(['OFF', 'NORMAL', 'FULL', 'FULL'])};")
 
     def open(self):
+        """The connection, which an earlier request may have kept."""
         if not self.db:
             self.db = connect()
             self.db.executescript(f"{self.settings} PRAGMA journal_mode={self.chance.choice(self.journals)}")
@@ -93,6 +96,7 @@ class Worker:
             db.executescript(f"PRAGMA wal_checkpoint({chance.choice(['PASSIVE', 'RESTART', 'TRUNCATE'])})")
 
     def burst(self):
+        """A few requests, or none."""
         for _ in range(self.chance.choice([0, 1, 1, 4])):
             self.request()
             if self.chance.random() < self.closes:
