@@ -54,8 +54,7 @@ final class ChangedPagesTest {
   private void play(long seed, Set<DirectoryRule> leftOut) throws IOException {
     Path home = folder.resolve("cluster");
     try (TestCluster cluster = new TestCluster(home, 2, new Random(seed));
-        BusyApplication application =
-            new BusyApplication("test_requests.py", seed, folder)) {
+        BusyApplication application = new BusyApplication("test_requests.py", seed, folder)) {
       TestCluster.Node primary = cluster.node(1);
       TestCluster.Node standby = cluster.node(2);
       cluster.leftOut = leftOut;
