@@ -21,6 +21,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.sqlite.SQLiteConfig;
 
 /**
@@ -59,6 +60,7 @@ public final class BackupFile implements AutoCloseable {
   private boolean accepted;
 
   private long format;
+  private PathScope scope = PathScope.ALL;
 
   /** What a backup holds. Immutable. */
   public record Contents(long position, Instant time, long files, long bytes) {}
@@ -107,8 +109,7 @@ public final class BackupFile implements AutoCloseable {
   /** Begins one in an empty file, with what a manifest has committed. All blocks are missing. */
   static BackupFile begin(Path file, Path manifest) throws IOException {
     try (BackupFile empty = new BackupFile(file, true)) {
-      empty.sql.execute(
-          TABLES + "PRAGMA application_id=" + APPLICATION_ID + ";PRAGMA user_version=" + FORMAT);
+      empty.createTables();
       empty.sql.update("ATTACH ? AS live", manifest.toString());
       empty.sql.update("INSERT INTO backup(state) SELECT state FROM live.state");
       empty.sql.update(
@@ -122,6 +123,21 @@ public final class BackupFile implements AutoCloseable {
       empty.sql.commit();
     }
     return open(file, true);
+  }
+
+  /** Begins one without paths in an empty file. */
+  static BackupFile begin(Path file, DirectoryState state) throws IOException {
+    try (BackupFile empty = new BackupFile(file, true)) {
+      empty.createTables();
+      empty.sql.update("INSERT INTO backup(state) VALUES(?)", state.toByteString());
+      empty.sql.commit();
+    }
+    return open(file, true);
+  }
+
+  private void createTables() {
+    sql.execute(
+        TABLES + "PRAGMA application_id=" + APPLICATION_ID + ";PRAGMA user_version=" + FORMAT);
   }
 
   /**
@@ -145,6 +161,10 @@ public final class BackupFile implements AutoCloseable {
               .stream()
               .findAny()
               .orElseThrow(() -> backup.damaged("its position"));
+      if (backup.sql.number("SELECT count(*) FROM sqlite_schema WHERE name = 'scope'") > 0) {
+        backup.scope =
+            new PathScope(backup.sql.query("SELECT path FROM scope", row -> row.getString(1)));
+      }
       return backup;
     } catch (IOException | RuntimeException e) {
       backup.close();
@@ -155,6 +175,46 @@ public final class BackupFile implements AutoCloseable {
   private IOException damaged(String what) {
     return new IOException(
         "cannot use the backup %s: %s is damaged; use another backup".formatted(file, what));
+  }
+
+  /** The part of the directory that it holds. A restore leaves the rest alone. */
+  public PathScope scope() {
+    return scope;
+  }
+
+  /** Whether it holds all of a path. */
+  public boolean has(String path) {
+    return scope.contains(path)
+        && sql.number("SELECT count(*) FROM entry WHERE path = ?", path) > 0;
+  }
+
+  /** No data is missing outside these paths, and {@link #seal} drops their entries. */
+  void limitTo(PathScope part) throws IOException {
+    if (!part.paths().isEmpty()) {
+      scope = part;
+      sql.update("CREATE TABLE scope(path TEXT NOT NULL)");
+      part.paths().forEach(path -> sql.update("INSERT INTO scope VALUES(?)", path));
+      forEachOutsideScope(id -> truncate(id, 0));
+    }
+  }
+
+  private void forEachOutsideScope(LongConsumer action) throws IOException {
+    visit(
+        items ->
+            items.stream()
+                .filter(
+                    item ->
+                        !scope.contains(item.entry().getPath())
+                            && !scope.isBelow(item.entry().getPath()))
+                .forEach(item -> action.accept(item.id())));
+  }
+
+  ManifestSql sql() {
+    return sql;
+  }
+
+  DirectoryState state() {
+    return state;
   }
 
   Optional<FileEntry> top() {
@@ -182,7 +242,7 @@ public final class BackupFile implements AutoCloseable {
     }
   }
 
-  private void apply(FileChange change) {
+  void apply(FileChange change) {
     Manifest.check(change);
     FileEntry entry = change.getEntry();
     String path = entry.getPath();
@@ -300,6 +360,7 @@ public final class BackupFile implements AutoCloseable {
 
   /** Reads all of it, and records its position and checksum. */
   public Contents seal(Instant time) throws IOException {
+    forEachOutsideScope(this::remove);
     format = state.hasTop() ? WITH_OWNERS : FORMAT;
     visit(
         items ->

@@ -35,6 +35,7 @@ final class CutSender {
   private final @Nullable PieceSpool pieces;
   private final Deque<Integer> unsent = new ArrayDeque<>();
   private final Map<Integer, Proposal> inFlight = new HashMap<>();
+  private final Map<Integer, Map.Entry<Integer, LogPosition>> lastInShard = new HashMap<>();
   private @Nullable CompletableFuture<LogPosition> record;
   private int turn;
   private long retryAt;
@@ -90,6 +91,9 @@ final class CutSender {
           new Proposal(shard, parts.waking(logs.propose(LogId.shard(shard), pieces.get(piece)))));
     }
     if (record == null && inFlight.isEmpty()) {
+      lastInShard
+          .values()
+          .forEach(last -> cut.getPiecesBuilder(last.getKey()).setTerm(last.getValue().term()));
       OrderLogEntry entry =
           OrderLogEntry.newBuilder()
               .setFormat(FORMAT)
@@ -109,6 +113,10 @@ final class CutSender {
       cut.getPiecesBuilder(piece)
           .setShard(proposal.shard())
           .setIndex(proposal.result().join().index());
+      lastInShard.merge(
+          proposal.shard(),
+          Map.entry(piece, proposal.result().join()),
+          (one, other) -> one.getValue().index() > other.getValue().index() ? one : other);
     }
     return true;
   }

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
+import dev.marmot.proto.v1.DataChanges;
 import dev.marmot.proto.v1.DirectoryBlocksReply;
 import dev.marmot.proto.v1.DirectoryBlocksRequest;
 import dev.marmot.proto.v1.DirectoryCheck;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private static final long STATUS_MILLIS = 5_000;
   private static final int MOST_WARNINGS = 20;
-  private static final String MANIFEST = "manifest.db";
+  static final String MANIFEST = "manifest.db";
   private static final Duration VERIFY = Duration.ofHours(6);
 
   private final DirectoryOptions options;
@@ -157,6 +158,36 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
       cuts.close();
       throw e;
     }
+  }
+
+  /** Compares a backup with the last cut. */
+  public BackupDifference compare(Path backup, PathScope scope) throws IOException {
+    return BackupDifference.find(
+        backup, options.home().resolve(MANIFEST), path -> !options.excluded().match(path), scope);
+  }
+
+  /** The same for a folder that was set aside. */
+  public DataChanges compareAside(Path folder) throws IOException {
+    try (Manifest committed = manifest.committedView()) {
+      return AsideFolders.compare(folder, committed);
+    }
+  }
+
+  /**
+   * Each call of the result writes some files of a backup, and says whether that was all. It fails
+   * unless this node has been the primary all along.
+   */
+  public Supplier<CompletableFuture<Boolean>> restore(BackupDifference difference) {
+    Optional<Primary> then = primary;
+    BackupWriter writer = new BackupWriter(difference, tree, owners);
+    return () ->
+        ask(
+            () -> {
+              if (then.isEmpty() || !then.equals(primary)) {
+                throw new IOException("this node is no longer the primary");
+              }
+              return writer.step();
+            });
   }
 
   private <T> CompletableFuture<T> ask(Request<T> request) {

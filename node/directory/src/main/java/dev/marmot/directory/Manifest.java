@@ -231,6 +231,13 @@ final class Manifest implements AutoCloseable {
     return exists("entry WHERE status > 2") || exists("missing WHERE log < 0");
   }
 
+  /** Some paths that lack blocks which no Raft log has. */
+  List<String> missingFromPeers() {
+    return sql.query(
+        "SELECT path FROM entry WHERE id IN (SELECT entry FROM missing WHERE log < 0) ORDER BY path LIMIT 10",
+        row -> row.getString(1));
+  }
+
   private boolean exists(String rows) {
     return sql.number("SELECT EXISTS(SELECT 1 FROM " + rows + ")") == 1;
   }

@@ -49,6 +49,11 @@ public final class OnlineBackup implements AutoCloseable {
     cuts.skipTo(file.position());
   }
 
+  /** Call before the first step. */
+  public void limitTo(PathScope scope) throws IOException {
+    file.limitTo(scope);
+  }
+
   /** The next step can go on when this is done. */
   public Future<?> awaited() {
     return answer;

@@ -48,10 +48,13 @@ final class Pieces {
 
   /** What a place of the order log holds; an empty item for Raft's own entries. */
   static OrderItem itemOf(OrderedLogs.Read read) throws IOException {
-    if (!(read instanceof OrderedLogs.Entry entry)) {
-      return OrderItem.getDefaultInstance();
-    }
-    OrderLogEntry parsed = OrderLogEntry.parseFrom(entry.bytes());
+    return read instanceof OrderedLogs.Entry entry
+        ? itemOf(entry.bytes())
+        : OrderItem.getDefaultInstance();
+  }
+
+  static OrderItem itemOf(ByteString entry) throws IOException {
+    OrderLogEntry parsed = OrderLogEntry.parseFrom(entry);
     if (parsed.getFormat() > CutSender.FORMAT) {
       throw new IOException("the order log has an entry of a newer version; upgrade this node");
     }

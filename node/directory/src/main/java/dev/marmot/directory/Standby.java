@@ -181,7 +181,10 @@ final class Standby {
 
   /** Whether it waits for another node, or for {@link #keepOwnFiles}. */
   boolean isStranded() {
-    return fallback == Fallback.NONE;
+    return fallback == Fallback.NONE
+        || (audited
+            && parts.host().otherServers().isEmpty()
+            && !manifest.missingFromPeers().isEmpty());
   }
 
   void keepOwnFiles() {

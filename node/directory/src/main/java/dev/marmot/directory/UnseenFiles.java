@@ -1,18 +1,14 @@
 package dev.marmot.directory;
 
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -140,27 +136,9 @@ final class UnseenFiles {
     recountAt = now < recountAt ? recountAt : now + RECOUNT_MILLIS;
     for (Path one : present) {
       if (!sizes.containsKey(one)) {
-        sizes.put(one, size(one));
+        sizes.put(one, AsideFolders.size(one));
       }
     }
-  }
-
-  private static long size(Path top) throws IOException {
-    long bytes = 0;
-    for (Deque<Path> left = new ArrayDeque<>(List.of(top)); !left.isEmpty(); ) {
-      Path path = left.removeLast();
-      try {
-        FileStat stat = FileStat.of(LongPaths.usable(path));
-        if (stat.type() == FileStat.Type.DIRECTORY) {
-          left.addAll(LongPaths.list(path));
-        } else {
-          bytes += stat.length();
-        }
-      } catch (NoSuchFileException | AccessDeniedException e) {
-        log.atDebug().setCause(e).log("a path that is set aside is not counted");
-      }
-    }
-    return bytes;
   }
 
   long bytes() {
@@ -171,7 +149,7 @@ final class UnseenFiles {
     return sizes.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "files that the cluster had not seen, such as a former primary's unconfirmed writes, are in %s; check them, then delete them to free %,d MiB"
+            "files that the cluster had not seen, such as a former primary's unconfirmed writes, are in %s; check and clear them with `marmot aside` to free %,d MiB"
                 .formatted(folders, FileBlocks.count(bytes(), 1 << 20)));
   }
 }

@@ -53,7 +53,13 @@ public enum WireFeature {
   /** {@code Record.validated}: an older node would come to other rows and another feed. */
   VALIDATION(5),
   /** The policy's rule {@code distinct}, which an older node cannot read. */
-  DISTINCT_ROWS(5);
+  DISTINCT_ROWS(5),
+
+  /** Stops of the application, and restores: an older node would start it meanwhile. */
+  MAINTENANCE(5),
+
+  /** Chunks and dated folders in a snapshot store, which an older node would not find. */
+  STORE_CHUNKS(5);
 
   private final int format;
 
