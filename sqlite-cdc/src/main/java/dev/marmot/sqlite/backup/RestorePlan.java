@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * What has to be dropped and created to give a file the schema of a backup. A dry run and the
@@ -31,18 +32,22 @@ public final class RestorePlan {
     this.backup = backup;
   }
 
-  static RestorePlan of(Connection live, Connection backup, TablePatterns excluded)
+  /**
+   * @param replaced tables that are replaced even if their definitions are equal
+   */
+  static RestorePlan of(
+      Connection live, Connection backup, TablePatterns excluded, Set<String> replaced)
       throws SQLException {
     RestorePlan plan =
         new RestorePlan(
             DeclaredObjects.read(live, excluded), DeclaredObjects.read(backup, excluded));
-    plan.compare();
+    plan.compare(replaced.stream().map(Sql::fold).collect(Collectors.toSet()));
     plan.count(live, plan.dropped);
     plan.count(backup, plan.created);
     return plan;
   }
 
-  private void compare() {
+  private void compare(Set<String> replaced) {
     Set<String> names = new LinkedHashSet<>(backup.groups().keySet());
     names.addAll(live.groups().keySet());
     names.removeIf(name -> !live.replicates(name) && !backup.replicates(name));
@@ -50,9 +55,13 @@ public final class RestorePlan {
     boolean search =
         names.stream()
             .filter(name -> isIndexed(name) || live.isVirtual(name) || backup.isVirtual(name))
-            .anyMatch(name -> hasOtherDefinition(name) || differ(name, Declared::isTrigger));
+            .anyMatch(
+                name ->
+                    replaced.contains(name)
+                        || hasOtherDefinition(name)
+                        || differ(name, Declared::isTrigger));
     for (String name : names) {
-      if (hasOtherDefinition(name) || (search && isIndexed(name))) {
+      if (replaced.contains(name) || hasOtherDefinition(name) || (search && isIndexed(name))) {
         dropped.addAll(live.group(name));
         created.addAll(backup.group(name));
       } else {

@@ -12,6 +12,8 @@ import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.model.TableText;
+import dev.marmot.sqlite.keys.SequenceTable;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -22,6 +24,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +48,7 @@ public final class SchemaRestore {
   public static RestorePlan plan(Path database, SqliteSnapshot backup, TablePatterns excluded) {
     try (Connection live = new DatabaseFile(database, LOCK_WAIT).connect();
         Connection from = backup.connect()) {
-      return RestorePlan.of(live, from, excluded);
+      return RestorePlan.of(live, from, excluded, Set.of());
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("compare the schema with " + backup.path(), e);
     }
@@ -59,6 +62,60 @@ public final class SchemaRestore {
    */
   public static RestorePlan run(
       Path database, SqliteSnapshot backup, TablePatterns excluded, Path former) {
+    return run(database, backup, excluded, Set.of(), () -> keep(database, former));
+  }
+
+  /** Also replaces the tables whose rows differ, so that no reader sees a part of the backup. */
+  public static void runWithRows(
+      Path database, SqliteSnapshot backup, TablePatterns excluded, Set<String> differing) {
+    var unused = run(database, backup, excluded, differing, () -> {});
+  }
+
+  /** Counts the AUTOINCREMENT keys as used that the backup has used. */
+  public static void raiseSequences(Path database, SqliteSnapshot backup) {
+    String what = "restore the sequences of " + backup.path();
+    try (Connection live = new DatabaseFile(database, LOCK_WAIT).connect();
+        Connection from = backup.connect()) {
+      var unused =
+          Waiting.immediately(
+              live,
+              what,
+              () -> {
+                raise(live, sequences(from));
+                return true;
+              });
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot(what, e);
+    }
+  }
+
+  private static Map<String, Long> sequences(Connection file) throws SQLException {
+    Map<String, Long> found = new HashMap<>();
+    if (Statements.number(
+            file, "SELECT count(*) FROM main.sqlite_schema WHERE name='sqlite_sequence'")
+        > 0) {
+      try (Query query = new Query(file, "SELECT name,seq FROM main.sqlite_sequence")) {
+        query.forEach(row -> found.put(row.text(0), row.number(1)));
+      }
+    }
+    found.keySet().removeIf(Sql::isOwn);
+    return found;
+  }
+
+  private static void raise(Connection file, Map<String, Long> sequences) throws SQLException {
+    for (Map.Entry<String, Long> used : sequences.entrySet()) {
+      if (Autoincrement.isDeclared(file, used.getKey())) {
+        SequenceTable.raise(file, used.getKey(), used.getValue());
+      }
+    }
+  }
+
+  private static RestorePlan run(
+      Path database,
+      SqliteSnapshot backup,
+      TablePatterns excluded,
+      Set<String> replaced,
+      Runnable beforeCommit) {
     String what = "restore the schema of " + backup.path();
     try (Connection live = new DatabaseFile(database, LOCK_WAIT).connect();
         Connection from = backup.connect()) {
@@ -70,10 +127,13 @@ public final class SchemaRestore {
           live,
           what,
           () -> {
-            RestorePlan plan = RestorePlan.of(live, from, excluded);
+            RestorePlan plan = RestorePlan.of(live, from, excluded, replaced);
             if (!plan.changes().isEmpty()) {
+              Map<String, Long> used = sequences(live);
               new SchemaRestore(live).migrate(plan);
-              keep(database, former); // another connection still sees the former state
+              raise(live, used);
+              raise(live, sequences(from));
+              beforeCommit.run(); // another connection still sees the former state
             }
             return plan;
           });
@@ -104,7 +164,7 @@ public final class SchemaRestore {
         // A CHECK constraint may call a function that only the application has.
         execute(TableText.parse(object.sql()).withoutChecks().sql());
         copyRows(object.name());
-        copySequence(object.name());
+
       } else {
         execute(object.sql());
         if (object.isVirtual()) {
@@ -134,23 +194,6 @@ public final class SchemaRestore {
     execute(
         "INSERT OR ABORT INTO main.%1$s(%2$s) SELECT %2$s FROM backup.%1$s"
             .formatted(Sql.quote(table), String.join(",", columns)));
-  }
-
-  /** AUTOINCREMENT must not reuse the keys of rows that were deleted before the backup. */
-  private void copySequence(String table) throws SQLException {
-    String has = "SELECT schema FROM pragma_table_list(?1) WHERE schema IN ('main','backup')";
-    if (texts(has, "sqlite_sequence").size() < 2) {
-      return;
-    }
-    try (Query delete = new Query(connection, "DELETE FROM main.sqlite_sequence WHERE name=?1");
-        Query copy =
-            new Query(
-                connection,
-                "INSERT INTO main.sqlite_sequence SELECT * FROM backup.sqlite_sequence"
-                    + " WHERE name=?1")) {
-      delete.bind(1, table).update();
-      copy.bind(1, table).update();
-    }
   }
 
   /** The name of a shadow table is that of its virtual table, an underscore, and one word. */

@@ -59,11 +59,13 @@ public final class SnapshotFile {
           PrivateFiles.copy(snapshot.path(), next);
           long held = count(next, "__marmot_held");
           long unsent = count(next, "__marmot_held_back");
+          BackupSettings settings = BackupSettings.of(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
           Map<String, String> tables =
               new TreeMap<>(DatabaseDigest.ofFile(next, TablePatterns.NONE));
           SnapshotInfo info = info(snapshot, version, time, held, unsent, tables);
           write(next, info);
+          settings.leaveIn(next);
           appear(next, target, replace);
           return info;
         });
@@ -226,8 +228,8 @@ public final class SnapshotFile {
   }
 
   /**
-   * Makes a database of a snapshot file where there is none: an ordinary file that Marmot never was
-   * in, from which a node may start a new cluster.
+   * Makes a database of a snapshot file where there is none: an ordinary file with its {@link
+   * BackupSettings}, from which a node may start a new cluster.
    */
   public static SnapshotInfo restore(Path file, Path target) {
     SnapshotInfo info = inspect(file);
@@ -281,7 +283,9 @@ public final class SnapshotFile {
           }
           T info = filling.fill(next);
           Ownership.assignNew(next);
+          BackupSettings settings = BackupSettings.of(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
+          settings.leaveIn(next);
           appear(next, target, false);
           return info;
         });

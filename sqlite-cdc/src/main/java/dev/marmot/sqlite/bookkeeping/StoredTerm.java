@@ -20,7 +20,7 @@ public final class StoredTerm {
 
   private StoredTerm() {}
 
-  static WriterTerm load(Connection connection) throws SQLException {
+  public static WriterTerm load(Connection connection) throws SQLException {
     Optional<String> text =
         Statements.text(connection, "SELECT value FROM main.__marmot_meta WHERE key='" + KEY + "'");
     if (text.isEmpty()) {

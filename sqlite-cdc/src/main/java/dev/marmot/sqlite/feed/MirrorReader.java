@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.Query;
@@ -106,6 +107,11 @@ public final class MirrorReader implements AutoCloseable {
           }
           return pieces;
         });
+  }
+
+  /** As of the mirror's position. */
+  public BackupSettings settings() {
+    return read(() -> BackupSettings.ofReplica(connection));
   }
 
   private static FeedPiece parse(byte[] bytes) {

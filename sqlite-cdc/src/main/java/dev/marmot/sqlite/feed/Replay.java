@@ -8,6 +8,7 @@ import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.apply.SqliteMigration;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -28,6 +30,8 @@ import java.util.stream.Collectors;
  */
 public final class Replay implements AutoCloseable {
   private final OrderedCopy copy;
+  private final Path file;
+  private Optional<BackupSettings> settings = Optional.empty();
 
   /** States of search indexes, which hold once all rows of their position are written. */
   private final List<SchemaPart> indexes = new ArrayList<>();
@@ -38,6 +42,7 @@ public final class Replay implements AutoCloseable {
    * @param excluded tables that did not replicate
    */
   public Replay(Path file, TablePatterns excluded) {
+    this.file = file;
     StoreOptions options =
         StoreOptions.defaults("replay")
             .withExcluded(excluded)
@@ -65,6 +70,9 @@ public final class Replay implements AutoCloseable {
     indexes.addAll(parts.getOrDefault(false, List.of()));
     migrate(parts.getOrDefault(true, List.of()), piece);
     write(piece);
+    if (piece.hasBackupSettings()) {
+      settings = Optional.of(BackupSettings.parse(piece.getBackupSettings()));
+    }
     if (piece.getLast()) {
       migrate(List.copyOf(indexes), piece);
       indexes.clear();
@@ -106,5 +114,6 @@ public final class Replay implements AutoCloseable {
   @Override
   public void close() {
     copy.store().close();
+    settings.ifPresent(newer -> newer.replaceIn(file));
   }
 }

@@ -15,10 +15,18 @@ import java.util.function.Consumer;
 
 /**
  * Writes the rows of a copy over those of the live file, in one transaction that the hooks log: so
- * it is ordered and reaches all nodes as if the application had done it. What it replaces counts as
- * not seen, and is in the conflict log afterwards. Confined to the applier thread.
+ * it is ordered and reaches all nodes as if the application had done it. Confined to the applier
+ * thread.
  */
 public final class Restoration {
+  /** What becomes of the rows that differ. */
+  public enum Mode {
+    COUNT,
+    REPLACE,
+    /** They count as not seen, and are in the conflict log afterwards. */
+    KEEP_REPLACED
+  }
+
   private final WriteSide side;
   private final TablePatterns excluded;
   private final Consumer<ReplicaState> publish;
@@ -43,24 +51,23 @@ public final class Restoration {
   /**
    * Does it.
    *
-   * @param dry only counts
    * @return how many rows of each table differ
    */
-  public Map<String, Long> run(SqliteSnapshot copy, ReplicaState state, boolean dry)
+  public Map<String, Long> run(SqliteSnapshot copy, ReplicaState state, Mode mode)
       throws SQLException {
     try (Differences differences = Differences.open(side.connection(), copy, excluded)) {
       while (true) {
         side.refresh();
         DatabaseSchema schema = side.tables().schema();
         differences.find(side);
-        if (dry) {
+        if (mode == Mode.COUNT) {
           return count(differences);
         }
         refuseLacking(differences);
         try (SqliteTransaction transaction = new SqliteTransaction(side, state, publish)) {
           transaction.begin();
           if (side.tables().schema().equals(schema)) {
-            transaction.run("restore the rows", () -> replace(differences));
+            transaction.run("restore the rows", () -> replace(differences, mode));
             Map<String, Long> counts = count(differences);
             transaction.commit();
             return counts;
@@ -80,11 +87,13 @@ public final class Restoration {
     }
   }
 
-  private void replace(Differences differences) throws SQLException {
+  private void replace(Differences differences, Mode mode) throws SQLException {
     for (TableDifference difference : differences.tables()) {
       TableWriter table = side.tables().named(difference.live().name());
       if (table != null) {
-        difference.forEachKey(key -> side.kept().skipped().add(table.rowKey(key)));
+        if (mode == Mode.KEEP_REPLACED) {
+          difference.forEachKey(key -> side.kept().skipped().add(table.rowKey(key)));
+        }
         side.triggers().suspend(table.schema());
       }
     }

@@ -25,12 +25,15 @@ import java.util.stream.Stream;
  *
  * @param version 0 for the options with which the file's first node began; then counts the changes
  * @param founders the nodes that take keys before the order log knows them
+ * @param defaults for options that a node is not given; in a restored cluster, those of its backup
  */
-public record ClusterSettings(long version, Set<Integer> founders, SharedOptions options) {
+public record ClusterSettings(
+    long version, Set<Integer> founders, SharedOptions options, SharedOptions defaults) {
   /** The key in {@code __marmot_meta}. Snapshots keep it. */
   public static final String KEY = "settings";
 
   private static final String VERSION = "version";
+  private static final String DEFAULTS = "defaults";
   private static final String FOUNDERS = "founders";
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
@@ -38,10 +41,14 @@ public record ClusterSettings(long version, Set<Integer> founders, SharedOptions
     founders = Set.copyOf(founders);
   }
 
+  public ClusterSettings(long version, Set<Integer> founders, SharedOptions options) {
+    this(version, founders, options, SharedOptions.DEFAULT);
+  }
+
   /** The version that follows the present one. */
   public static ClusterSettings after(Optional<ClusterSettings> present, SharedOptions options) {
     return present
-        .map(it -> new ClusterSettings(it.version + 1, it.founders, options))
+        .map(it -> new ClusterSettings(it.version + 1, it.founders, options, it.defaults))
         .orElseGet(() -> new ClusterSettings(1, Set.of(), options));
   }
 
@@ -56,9 +63,29 @@ public record ClusterSettings(long version, Set<Integer> founders, SharedOptions
     fields.put(VERSION, Long.toString(version));
     fields.put(
         FOUNDERS, founders.stream().sorted().map(String::valueOf).collect(Collectors.joining(" ")));
+    if (!defaults.equals(SharedOptions.DEFAULT)) {
+      fields.put(DEFAULTS, encode(defaults.byOption()));
+    }
+    return encode(fields);
+  }
+
+  /** In the form of a URL's query. */
+  public static String encode(Map<String, String> fields) {
     return fields.entrySet().stream()
         .map(it -> it.getKey() + "=" + URLEncoder.encode(it.getValue(), StandardCharsets.UTF_8))
         .collect(Collectors.joining("&"));
+  }
+
+  /** The other way round. */
+  public static Map<String, String> decode(String text) {
+    Map<String, String> fields = new HashMap<>();
+    for (String field : text.split("&", -1)) {
+      int sign = field.indexOf('=');
+      fields.put(
+          field.substring(0, Math.max(0, sign)),
+          URLDecoder.decode(field.substring(sign + 1), StandardCharsets.UTF_8));
+    }
+    return fields;
   }
 
   /**
@@ -67,20 +94,15 @@ public record ClusterSettings(long version, Set<Integer> founders, SharedOptions
    * @throws IllegalArgumentException if it is none
    */
   public static ClusterSettings parse(String text) {
-    Map<String, String> fields = new HashMap<>();
-    for (String field : text.split("&", -1)) {
-      int sign = field.indexOf('=');
-      fields.put(
-          field.substring(0, Math.max(0, sign)),
-          URLDecoder.decode(field.substring(sign + 1), StandardCharsets.UTF_8));
-    }
+    Map<String, String> fields = decode(text);
     return new ClusterSettings(
         Long.parseLong(fields.getOrDefault(VERSION, "")),
         Stream.of(fields.getOrDefault(FOUNDERS, "").split(" ", -1))
             .filter(it -> !it.isEmpty())
             .map(Integer::valueOf)
             .collect(Collectors.toSet()),
-        SharedOptions.of(fields));
+        SharedOptions.of(fields),
+        SharedOptions.of(decode(fields.getOrDefault(DEFAULTS, ""))));
   }
 
   /** What a file stores, which need not have Marmot's tables. */

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.schema.TablePatterns;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -60,5 +61,14 @@ public record SharedOptions(
         TablePatterns.of(patterns),
         KEEP_BOTH.equals(all.get(TWICE)),
         Integer.parseInt(all.getOrDefault(CONFLICTS, "")));
+  }
+
+  /** The same with other defaults for the options that were not given. */
+  public SharedOptions withDefaults(SharedOptions defaults, Set<String> given) {
+    Map<String, String> own = byOption();
+    own.entrySet()
+        .removeIf(it -> !given.contains(it.getKey()) && DEFAULT.byOption().entrySet().contains(it));
+    defaults.byOption().forEach(own::putIfAbsent);
+    return of(own);
   }
 }

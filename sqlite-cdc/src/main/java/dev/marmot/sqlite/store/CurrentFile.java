@@ -221,10 +221,10 @@ final class CurrentFile implements AutoCloseable {
                     () -> sides().install(from, get().staging(), options, this::begin, removing)));
   }
 
-  Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
+  Map<String, Long> restore(SqliteSnapshot copy, Restoration.Mode mode) {
     move();
     sides().awaitSchema();
     Restoration rows = new Restoration(sides().write(), options.excluded(), sides()::committed);
-    return sides().watch().use("restore", () -> rows.run(copy, sides().memory().state(), dry));
+    return sides().watch().use("restore", () -> rows.run(copy, sides().memory().state(), mode));
   }
 }

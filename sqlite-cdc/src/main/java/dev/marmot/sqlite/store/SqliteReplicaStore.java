@@ -29,6 +29,7 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -204,7 +205,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * @return how many rows of each table differ
    */
   public Map<String, Long> restore(SqliteSnapshot copy, boolean dry) {
-    return file.restore(copy, dry);
+    return restore(copy, dry ? Restoration.Mode.COUNT : Restoration.Mode.KEEP_REPLACED);
+  }
+
+  /** The same, with a choice about the replaced rows. */
+  public Map<String, Long> restore(SqliteSnapshot copy, Restoration.Mode mode) {
+    return file.restore(copy, mode);
   }
 
   @Override
