@@ -1,6 +1,7 @@
 package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.handler.KeyWatch;
 import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
@@ -29,6 +30,7 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.reset.ReturningRows;
+import dev.marmot.node.restore.DatabaseRestore;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.DatabaseBackups;
 import dev.marmot.node.snapshot.Recovery;
@@ -54,6 +56,9 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.ratis.RatisNode;
+import dev.marmot.sqlite.content.DataSize;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import dev.marmot.sqlite.store.ConflictRetention;
 import dev.marmot.sqlite.store.SchemaView;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -126,11 +131,10 @@ final class Assembly {
     Meters meters = meters(replicator, late);
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
-    SettingsWatch settings =
-        parts.add(new SettingsWatch(self, config::shared, store::settings, format));
+    SettingsWatch settings = settings(store, format);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
-    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
+    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft(), format);
     Availability availability = new Availability(config, parts, replica, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     handlers.putAll(late.rollCall(config, identity, store, dealer));
@@ -155,6 +159,18 @@ final class Assembly {
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
     return serve(node, opened, late, meters);
+  }
+
+  private SettingsWatch settings(SqliteReplicaStore store, ClusterFormat format) {
+    return parts.add(
+        new SettingsWatch(
+            self,
+            () ->
+                config.shared(
+                    store.settings().map(ClusterSettings::defaults).orElse(SharedOptions.DEFAULT)),
+            store::settings,
+            store.policy()::present,
+            format));
   }
 
   private RaftNode openRaft(RaftOptions options, Replicator replicator) throws IOException {
@@ -236,10 +252,26 @@ final class Assembly {
     health.start();
     parts.add(history).start(control::members);
     parts.add(new FormatOneCopy(directory.path()).deleteWhen(self.toString(), health::everReady));
-    registrar.addTo(control.handlers());
+    addCalls(control.handlers(), node, opened);
     meters.beforePush(control::metrics);
     proxy.start(node.identity(), raft, node.primaries(), meters, parts);
     return control;
+  }
+
+  private void addCalls(CallHandlers handlers, NodeParts node, Opened opened) throws IOException {
+    registrar.addTo(handlers, () -> DataSize.ofDatabase(config.database()));
+    opened
+        .availability()
+        .addTo(
+            handlers,
+            node.raft(),
+            new DatabaseRestore(
+                config.database(),
+                node.replicator(),
+                node.store(),
+                new DatabaseBackups(node.replicator(), Version.current())),
+            () -> opened.feed().status().getHistory(),
+            work);
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.handler.Served;
 import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.exec.ApplicationMeters;
@@ -11,22 +12,33 @@ import dev.marmot.node.exec.Supervisor;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.maintenance.ApplicationCalls;
+import dev.marmot.node.maintenance.ApplicationControl;
+import dev.marmot.node.maintenance.Maintenance;
+import dev.marmot.node.maintenance.MaintenanceFile;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replica.WritableReplica;
+import dev.marmot.node.restore.Restorable;
+import dev.marmot.node.restore.RestoreCalls;
+import dev.marmot.node.restore.RestoreParts;
+import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -39,10 +51,15 @@ final class Availability implements Served {
   private final WritableReplica replica;
   private final Primaries.Early early;
   private final ProxyAssembly proxy;
+  private final MaintenanceFile maintenanceFile;
+  private final CompletableFuture<Maintenance> maintenance = new CompletableFuture<>();
+  private final CompletableFuture<RestoreCalls> restores = new CompletableFuture<>();
   private volatile Optional<Supervisor> supervised = Optional.empty();
   private volatile Optional<ReleaseTrial> trial = Optional.empty();
 
-  Availability(NodeConfig config, Parts parts, WritableReplica replica, ProxyAssembly proxy) {
+  Availability(NodeConfig config, Parts parts, WritableReplica replica, ProxyAssembly proxy)
+      throws IOException {
+    this.maintenanceFile = new MaintenanceFile(config.raft().directory());
     this.proxy = proxy;
     this.config = config;
     this.parts = parts;
@@ -52,7 +69,16 @@ final class Availability implements Served {
 
   /** What this node answers to other nodes. */
   Map<String, PeerHandler> handlers() {
-    return early.handlers();
+    Map<String, PeerHandler> handlers = new HashMap<>(early.handlers());
+    handlers.putAll(maintenanceFile.handlers());
+    handlers.putAll(
+        new ApplicationCalls(
+                () -> supervised,
+                proxy.upstream(),
+                () -> restores.isDone() && restores.join().isRestoring())
+            .handlers());
+    handlers.putAll(RestoreCalls.handlers(restores));
+    return handlers;
   }
 
   /** Call before the replica starts. */
@@ -62,9 +88,45 @@ final class Availability implements Served {
             new Primaries(
                 config, replica, raft, early.voter(), () -> format.allows(WireFeature.PRIMARY)));
     early.later().complete(primaries);
+    Maintenance hold =
+        parts.add(
+            new Maintenance(
+                config.self(),
+                maintenanceFile,
+                raft,
+                primaries,
+                replica::position,
+                () -> format.allows(WireFeature.MAINTENANCE)));
+    maintenance.complete(hold);
+    proxy.upstream().hold(hold);
+    hold.start(() -> supervised.ifPresent(Supervisor::wake));
     config.availability().exec().ifPresent(exec -> supervise(exec, primaries, meters));
     primaries.start();
     return primaries;
+  }
+
+  /**
+   * Adds the calls that stop the application and restore its data.
+   *
+   * @param history names this life of the cluster in a snapshot store
+   */
+  void addTo(
+      CallHandlers handlers,
+      RaftNode raft,
+      Restorable data,
+      Supplier<String> history,
+      LongWork work)
+      throws IOException {
+    Primaries primaries = early.later().join();
+    ApplicationControl applications =
+        parts.add(new ApplicationControl(config.self(), raft, maintenance.join(), primaries));
+    applications.addTo(handlers);
+    RestoreCalls calls =
+        parts.add(
+            new RestoreCalls(
+                new RestoreParts(config, raft, primaries, applications, data, history), work));
+    calls.addTo(handlers);
+    restores.complete(calls);
   }
 
   /**
@@ -149,7 +211,10 @@ final class Availability implements Served {
 
   @Override
   public List<String> warnings() {
-    return Stream.of(obstacle().map(List::of), supervised.map(Supervisor::warnings))
+    return Stream.of(
+            obstacle().map(List::of),
+            supervised.map(Supervisor::warnings),
+            Optional.of(maintenance.join().warnings()))
         .flatMap(Optional::stream)
         .flatMap(List::stream)
         .toList();

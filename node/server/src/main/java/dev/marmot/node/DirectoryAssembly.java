@@ -13,6 +13,7 @@ import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.restore.DirectoryRestore;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerIdentity;
@@ -62,15 +63,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     member.takePart(
         raft,
         () -> {
-          directory.start(
-              raft,
-              links::to,
-              member.format,
-              new ReplicatedDirectory.Application(
-                  primaries::isEligible,
-                  availability::applicationRuns,
-                  availability::pauseApplication,
-                  availability::applicationProcesses));
+          directory.start(raft, links::to, member.format, application(primaries, availability));
           archive.start();
         });
     DirectoryData data = new DirectoryData(raft, directory, primaries, availability, archive);
@@ -78,7 +71,13 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     MemberHealth health = member.watch(raft, data, history);
     availability.tryRelease(raft, member.latePeers.join(), member.directory);
     DirectoryControl control = new DirectoryControl(config, raft, health, data, meters, history);
-    member.registrar.addTo(control.handlers());
+    member.registrar.addTo(control.handlers(), () -> directory.view().totals().getBytes());
+    availability.addTo(
+        control.handlers(),
+        raft,
+        new DirectoryRestore(directory.replica(), config.database()),
+        member.dealer::history,
+        archive.work());
     meters.beforePush(control::metrics);
     proxy.start(identity, raft, primaries, meters, parts);
     return control;
@@ -96,5 +95,14 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
             identity, member.lateRaft, member.latePeers, directory, member.format));
     handlers.putAll(WitnessCalls.ofServer(member.lateRaft, directory));
     return handlers;
+  }
+
+  private static ReplicatedDirectory.Application application(
+      Primaries primaries, Availability availability) {
+    return new ReplicatedDirectory.Application(
+        primaries::isEligible,
+        availability::applicationRuns,
+        availability::pauseApplication,
+        availability::applicationProcesses);
   }
 }

@@ -76,7 +76,7 @@ final class MemberAssembly {
     this.start = MemberStart.prepare(config, directory, progress);
     progress.accept("opening the raft logs");
     this.format = new ClusterFormat(start.identity().getFormat(), directory::format);
-    this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft);
+    this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft, format);
     this.first = new FirstStart(start.content(), this::position, failed);
   }
 

@@ -6,6 +6,7 @@ import dev.marmot.node.control.handler.MemberHealth;
 import dev.marmot.node.control.handler.WitnessControl;
 import dev.marmot.node.control.handler.WitnessData;
 import dev.marmot.node.history.HistoryRecorder;
+import dev.marmot.node.maintenance.MaintenanceFile;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.WitnessCalls;
@@ -50,7 +51,7 @@ record WitnessAssembly(NodeConfig config, Parts parts, Consumer<Throwable> faile
     return control;
   }
 
-  private Map<String, PeerHandler> handlers(MemberAssembly member) {
+  private Map<String, PeerHandler> handlers(MemberAssembly member) throws IOException {
     NodeIdentity identity = member.start.identity();
     Map<String, PeerHandler> handlers =
         new HashMap<>(
@@ -61,6 +62,7 @@ record WitnessAssembly(NodeConfig config, Parts parts, Consumer<Throwable> faile
     handlers.putAll(
         LeaseCalls.ofWitness(
             new LeaseVoter(config.availability().election().lease(), () -> WriterTerm.NONE)));
+    handlers.putAll(new MaintenanceFile(member.directory.path()).handlers());
     return handlers;
   }
 }

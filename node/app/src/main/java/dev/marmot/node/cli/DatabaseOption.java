@@ -22,6 +22,11 @@ final class DatabaseOption {
     return word != null || option != null;
   }
 
+  /** The word, if it names a directory. */
+  Optional<Path> directory() {
+    return Optional.ofNullable(word).map(Path::of).filter(Files::isDirectory);
+  }
+
   /** The file, which exists. */
   Path file() {
     return existing(

@@ -23,6 +23,28 @@ final class HelpExamples {
       marmot token list
       # Revoke one.
       marmot token revoke 5f0c22e1
+      # Stop the application for an offline repair.
+      marmot app stop
+      # Start it again.
+      marmot app start
+      # Restart it after an upgrade.
+      marmot app restart
+      # Follow its output, wherever it runs.
+      marmot app logs -f
+      # Take back a mistake, from the snapshot store.
+      marmot restore --at '10m ago'
+      # Get one folder back from a backup file.
+      marmot restore backup.db --path uploads/2030
+      # Return to the state before the last restore.
+      marmot restore --undo
+      # See what this node keeps.
+      marmot aside
+      # See what one item has that the cluster lacks.
+      marmot aside compare 20300131T050000.000Z
+      # Free the space.
+      marmot aside clear --all
+      # Continue on the last server of a cluster from marmot init.
+      marmot recover
       # Start a single-node cluster.
       marmot run --node-id 1 app.db
       # Write on every node: start node 1 of three.

@@ -24,8 +24,9 @@ final class HelpLayout {
           TaskGroup.of(
               "Check and repair data", "verify conflicts policy held retry removals schema"),
           TaskGroup.of(
-              "Manage the cluster", "primary writers shards move drain rebalance remove voting"),
-          TaskGroup.of("Back up and recover", "snapshot reset recover"),
+              "Manage the cluster",
+              "app primary writers shards move drain rebalance remove voting"),
+          TaskGroup.of("Back up and recover", "snapshot restore aside reset recover"),
           TaskGroup.of("Stream changes", "feed watch"),
           TaskGroup.of("Secure the cluster", "token certs user"),
           TaskGroup.of("Tools", "sql bench completion help"));

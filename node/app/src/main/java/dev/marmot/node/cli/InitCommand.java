@@ -10,6 +10,7 @@ import dev.marmot.node.join.Founder;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.node.units.Lists;
 import dev.marmot.proto.v1.DoctorReport;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.db.Extensions;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.FileVerdict;
@@ -126,6 +127,11 @@ final class InitCommand implements Callable<Integer> {
   private boolean examineDatabase(
       Path database, TablePatterns excluded, Map<String, String> options) {
     Report report = new Doctor(excluded, true).examine(database);
+    BackupSettings restored = BackupSettings.of(database);
+    WritersChoice.inherit(restored, options);
+    if (!restored.words().isEmpty()) {
+      print(List.of("The database brings " + String.join(", ", restored.words()) + "."));
+    }
     Frameworks frameworks = Frameworks.of(database, report.replicated());
     Optional<String> contention = WritersChoice.contention(frameworks);
     boolean onePrimary = options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary");

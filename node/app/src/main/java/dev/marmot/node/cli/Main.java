@@ -163,6 +163,9 @@ public final class Main implements Runnable {
     all.put("token", () -> TokenCommand.line(environment));
     all.put("remove", () -> new RemoveCommand(environment));
     all.put("voting", () -> new VotingCommand(environment));
+    all.put("app", () -> AppCommand.line(environment));
+    all.put("restore", () -> new RestoreCommand(environment));
+    all.put("aside", () -> AsideCommand.line(environment));
     all.put("recover", () -> new RecoverCommand(environment));
     all.put("reset", () -> new ResetCommand(environment));
     all.put("verify", () -> new VerifyCommand(environment));

@@ -40,7 +40,7 @@ final class OptionGroups {
           Map.entry(
               "Keys and conflicts",
               ".*key-blocks|key-reserve|inserted-twice|max-conflict.*|max-removed-rows"),
-          Map.entry("Backups", "snapshot-.*|restore-from"),
+          Map.entry("Backups", "snapshot-.*|restore-.*"),
           Map.entry("Change feed", "feed.*|sink"),
           Map.entry("Monitoring", "log-level|log-format|otlp-url|verify-every|verbose"),
           Map.entry(

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.start.ForcedRecovery;
@@ -10,8 +11,10 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,10 +26,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot recover}. Confined to the main thread. */
 @Command(
     description =
-        "Recovers from permanent loss of quorum. Turns this stopped node into a"
-            + " single-node cluster that others can join. Data that only the lost nodes had is"
-            + " lost. Without --yes, only reports what would be kept or may be missing, and"
-            + " exits with 0. Without a path, it takes the node that init or join has set up.",
+        "Recovers from permanent loss of quorum. Turns this node into a single-node cluster that others can join. Data that only the lost nodes had is lost. After init or join it needs no option: it asks, stops the node, starts it again, and prints the command for the other servers.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class RecoverCommand implements Callable<Integer> {
@@ -34,11 +34,17 @@ final class RecoverCommand implements Callable<Integer> {
 
   @Option(
       names = "--force-new-cluster",
-      required = true,
-      description = "Create a new cluster from this node; required.")
+      description =
+          "Only convert a stopped node. Without --yes, report what would be kept or may be missing, and exit with 0.")
   private boolean force;
 
   @Mixin private DatabaseOption database = new DatabaseOption();
+
+  @Option(
+      names = "--data-dir",
+      paramLabel = "DIR",
+      description = "The node's directory, in place of FILE.")
+  private @Nullable Path data;
 
   @Option(
       names = "--raft-path",
@@ -54,21 +60,30 @@ final class RecoverCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, GeneralSecurityException, InterruptedException {
     Map<String, String> local =
-        database.isGiven() ? Map.of() : new InstalledNode(environment).options();
-    if (local.containsKey("data-dir")) {
+        database.isGiven() || data != null ? Map.of() : new InstalledNode(environment).options();
+    if (!force && !local.containsKey(StateDirectory.OPTION)) {
       throw new ControlException(
           Kind.INVALID,
-          "cannot recover a node with --data-dir: only --db-path is supported; save a backup on this node, and restore a new cluster from it");
+          "force-new-cluster: is required, except on a server from `marmot init` or `marmot join`; stop the node, and give --force-new-cluster with its database or --data-dir");
     }
     raft = raft == null ? local.get("raft-path") : raft;
-    Path file = database.file(local);
+    Path file =
+        Optional.ofNullable(data)
+            .or(() -> Optional.ofNullable(local.get("data-dir")).map(Path::of))
+            .or(database::directory)
+            .map(it -> it.toAbsolutePath().normalize())
+            .orElseGet(() -> database.file(local));
     PrintWriter out = environment.out();
     Path directory = directory(file);
+    if (!force) {
+      new ServerRecovery(environment, local, directory, file).run(yes);
+      return ExitCode.OK.number();
+    }
     Findings findings = ForcedRecovery.preview(directory, file);
-    out.print(text(findings));
-    if (!force || !yes) {
+    out.print(text(findings, file));
+    if (!yes) {
       out.println("Nothing was changed. To go on, repeat the command with --yes.");
       return ExitCode.OK.number();
     }
@@ -104,7 +119,7 @@ final class RecoverCommand implements Callable<Integer> {
     return nodes.get(0).toAbsolutePath().normalize();
   }
 
-  private static String text(Findings findings) {
+  static String text(Findings findings, Path data) {
     String others =
         findings.formerMembers().stream()
             .map(Member::id)
@@ -116,10 +131,23 @@ final class RecoverCommand implements Callable<Integer> {
     text.append(
         "%s of cluster %s; the others were %s%n"
             .formatted(findings.self(), findings.cluster(), others.isEmpty() ? "none" : others));
-    text.append(
-            "its file is at position %d of the order log; %d changes in it are not replicated"
-                .formatted(findings.position(), findings.pending()))
-        .append(" yet and will be\n");
+    if (Files.isDirectory(data)) {
+      text.append(
+          "its files are at position %d of the order log; if it was the primary, its unconfirmed writes are kept%n"
+              .formatted(findings.position()));
+    } else {
+      text.append(
+              "its file is at position %d of the order log; %d changes in it are not replicated"
+                  .formatted(findings.position(), findings.pending()))
+          .append(" yet and will be\n");
+    }
+    if (!findings.incomplete().isEmpty()) {
+      text.append(
+              RowText.printable(
+                  "INCOMPLETE: it was still copying files such as %s. Prefer another survivor or a backup; this one serves only after `marmot primary keep-unsent`."
+                      .formatted(String.join(", ", findings.incomplete()))))
+          .append('\n');
+    }
     long last = findings.logs().get(0).last();
     text.append(
         ("UNSURE: its order log extends to %d. It does not know whether the entries after its"

@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.archive.AmbiguousStoreException;
 import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.ObjectStore;
 import dev.marmot.node.archive.RestorePoint;
@@ -7,7 +8,10 @@ import dev.marmot.node.archive.Retrieval;
 import dev.marmot.node.config.FeedOptions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.text.TextFiles;
 import dev.marmot.node.units.Times;
+import dev.marmot.proto.v1.RestoreRequest;
+import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +35,7 @@ final class RestoreOptions {
   @Option(
       names = "--history",
       paramLabel = "NAME",
-      description = "Cluster history in a store; default: the newest.")
+      description = "Cluster history in a store; needed if it has several clusters.")
   private @Nullable String history;
 
   @Option(
@@ -66,8 +70,33 @@ final class RestoreOptions {
       return "position %d of %s in history %s, from the snapshot at position %d"
           .formatted(
               done.position(), done.time(), done.snapshot().history(), done.snapshot().position());
+    } catch (AmbiguousStoreException e) {
+      Question question = new Question(environment);
+      String answer =
+          question.isPossible()
+              ? question.ask(String.valueOf(e.getMessage()).replace("; ", "\n  ") + "\nHistory:")
+              : "";
+      if (answer.isEmpty()) {
+        throw e;
+      }
+      history = answer;
+      return restore(environment, store, target);
     } finally {
       progress.accept("");
+    }
+  }
+
+  /** The same choice for a node. Its user may be unable to read the key's file. */
+  RestoreRequest.Builder request() {
+    RestoreRequest.Builder request = RestoreRequest.newBuilder();
+    RestorePoint point = point();
+    point.history().ifPresent(request::setHistory);
+    point.time().map(Instant::toString).ifPresent(request::setAt);
+    point.position().ifPresent(request::setAtPosition);
+    try {
+      return key == null ? request : request.setSnapshotKey(TextFiles.read(Path.of(key)));
+    } catch (IOException e) {
+      throw new ControlException(Kind.INVALID, "snapshot-key: " + FileFaults.advice(e), e);
     }
   }
 

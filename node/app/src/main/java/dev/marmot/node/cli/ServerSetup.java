@@ -6,8 +6,6 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.config.NodeOptions;
-import dev.marmot.node.config.Settings;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -17,7 +15,6 @@ import dev.marmot.node.join.Founder;
 import dev.marmot.node.join.Restart;
 import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Lists;
-import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,6 +86,16 @@ final class ServerSetup {
   /** Whether the stored node has a Raft directory. */
   boolean hasStarted() {
     return isRepeated() && NodeDirectory.hasIdentity(Restart.raftDirectory(stored, storedId()));
+  }
+
+  /** Whether a member is given a new address, as after a move to another network. */
+  boolean isMoved() {
+    return hasStarted()
+        && given.containsKey("advertise")
+        && !OwnAddress.parse(
+                "advertise", given.get("advertise"), NodeConfigLoader.DEFAULT_BIND.port())
+            .toString()
+            .equals(stored.get("advertise"));
   }
 
   NodeId storedId() {
@@ -275,31 +282,6 @@ final class ServerSetup {
       next.forEach(environment.out()::println);
       return;
     }
-    StartProgress progress = new StartProgress(environment, options, next);
-    if (service.isPresent()) {
-      service.get().start(!options.equals(stored));
-      progress.await(service.get()::checkRunning);
-      return;
-    }
-    Thread watcher = JobThread.daemon("start-progress", () -> progress.await(() -> {}));
-    Map<String, String> variables = new HashMap<>(environment.variables());
-    NodeOptions.names()
-        .forEach(
-            name ->
-                variables.remove(
-                    Settings.variable(name))); // the file has them, unless a flag overrode them
-    try {
-      RunCommand.start(
-          new Environment(
-              environment.out(),
-              environment.err(),
-              variables,
-              environment.launcher(),
-              environment.cleanup()),
-          state,
-          watcher::start);
-    } finally {
-      watcher.interrupt();
-    }
+    new StartProgress(environment, options, next).start(state, service, !options.equals(stored));
   }
 }

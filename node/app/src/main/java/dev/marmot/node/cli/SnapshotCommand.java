@@ -13,6 +13,7 @@ import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.backup.SnapshotFile;
 import dev.marmot.sqlite.backup.SnapshotInfo;
 import dev.marmot.sqlite.db.SqliteVersion;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -250,7 +252,7 @@ final class SnapshotCommand implements Runnable {
   @Command(
       description =
           "Creates a database or directory from a backup. The application and a new cluster can start"
-              + " from it. Needs no running node and overwrites nothing.",
+              + " from it. Needs no running node and overwrites nothing; marmot restore changes a running cluster.",
       mixinStandardHelpOptions = true)
   private static final class Restore implements Callable<Integer> {
     private final Environment environment;
@@ -286,13 +288,25 @@ final class SnapshotCommand implements Runnable {
               .orElseThrow(
                   () ->
                       new ControlException(
-                          Kind.INVALID, "to: must be the database to make (got nothing)"));
+                          Kind.INVALID,
+                          "to: must be the database to make (got nothing); `marmot restore` restores the running cluster"));
       extensions.load();
       String restored =
           stored.isStore(file)
               ? stored.restore(environment, file, Path.of(target))
               : restoreFile(file, Path.of(target));
       environment.out().println("restored " + target + ": " + restored);
+      List<String> settings =
+          Files.isDirectory(Path.of(target))
+              ? List.of()
+              : BackupSettings.of(Path.of(target)).words();
+      if (!settings.isEmpty()) {
+        environment
+            .err()
+            .println(
+                RowText.printable(
+                    "For a new cluster it keeps " + String.join(", ", settings) + "."));
+      }
       return ExitCode.OK.number();
     }
   }

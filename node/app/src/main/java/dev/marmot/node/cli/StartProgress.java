@@ -1,5 +1,8 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.config.NodeOptions;
+import dev.marmot.node.config.Settings;
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
@@ -7,9 +10,13 @@ import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.DirectoryStatus;
 import dev.marmot.proto.v1.RunningWork;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.raft.JobThread;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,6 +33,40 @@ record StartProgress(Environment environment, Map<String, String> options, List<
   private static final int POLLS_PER_LINE = 12;
 
   private static final Pattern AMOUNT = Pattern.compile("([0-9]{1,12}) of ([0-9]{1,12}) MiB");
+
+  /**
+   * Runs the node in this process, or starts its service.
+   *
+   * @param changed whether a running service has other options
+   */
+  void start(StateDirectory state, Optional<SystemdService> service, boolean changed)
+      throws IOException, InterruptedException {
+    if (service.isPresent()) {
+      service.get().start(changed);
+      await(service.get()::checkRunning);
+      return;
+    }
+    Thread watcher = JobThread.daemon("start-progress", () -> await(() -> {}));
+    Map<String, String> variables = new HashMap<>(environment.variables());
+    NodeOptions.names()
+        .forEach(
+            name ->
+                variables.remove(
+                    Settings.variable(name))); // the file has them, unless a flag overrode them
+    try {
+      RunCommand.start(
+          new Environment(
+              environment.out(),
+              environment.err(),
+              variables,
+              environment.launcher(),
+              environment.cleanup()),
+          state,
+          watcher::start);
+    } finally {
+      watcher.interrupt();
+    }
+  }
 
   /**
    * Returns when the node is ready or this thread is interrupted.

@@ -3,6 +3,7 @@ package dev.marmot.node.cli;
 import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.Holdings;
 import dev.marmot.node.archive.KeepPolicy;
+import dev.marmot.node.archive.Pruning;
 import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.FeedOptions;
 import dev.marmot.node.control.ControlException;
@@ -123,14 +124,14 @@ abstract class StoreCommand implements Callable<Integer> {
         throw new ControlException(
             Kind.INVALID, "keep: %s (got %s)".formatted(e.getMessage(), keep), e);
       }
-      List<StoredFile> surplus = policy.surplus(archive.existingHoldings(), Instant.now());
+      Pruning pruning = new Pruning(archive, policy, history -> true);
       if (dry) {
-        return surplus.stream().map(file -> file.name() + "\n").collect(Collectors.joining())
+        List<String> surplus = pruning.surplus(archive.existingHoldings(), Instant.now());
+        return surplus.stream().map(name -> name + "\n").collect(Collectors.joining())
             + surplus.size()
             + " files would be deleted";
       }
-      archive.delete(surplus);
-      return surplus.size() + " files deleted";
+      return pruning.run(archive.existingHoldings(), Instant.now()) + " files deleted";
     }
   }
 }

@@ -117,10 +117,7 @@ record SystemdService(
    * What a new server needs for the same service. It has no data yet whose owner could be its user.
    */
   String flags() {
-    return flags(owner);
-  }
 
-  private static String flags(Optional<UserPrincipal> owner) {
     return " --service"
         + owner.map(user -> " --user " + JoinText.quoted(user.getName())).orElse("");
   }
@@ -128,13 +125,37 @@ record SystemdService(
   /** The same for the unit that is installed for a node; empty if there is none. */
   static String installedFlags(Environment environment, StateDirectory state) {
     try {
-      if (runs(SYSTEM_UNIT, state)) {
-        return flags(Optional.of(Files.getOwner(state.path())));
-      }
-      return runs(userUnit(environment), state) ? flags(Optional.empty()) : "";
+      return installed(environment, state).map(SystemdService::flags).orElse("");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** The service that runs a node. */
+  static Optional<SystemdService> installed(Environment environment, StateDirectory state)
+      throws IOException {
+    boolean system = runs(SYSTEM_UNIT, state);
+    return system || runs(userUnit(environment), state)
+        ? Optional.of(
+            new SystemdService(
+                environment,
+                state,
+                system ? Optional.of(Files.getOwner(state.path())) : Optional.empty(),
+                Path.of(environment.variable("MARMOT_LAUNCHER").orElse("marmot"))))
+        : Optional.empty();
+  }
+
+  void stop() {
+    var unused = systemctl("stop", UNIT);
+  }
+
+  /** Has root run Marmot as the user of a system unit, and returns the output. */
+  String runAsOwner(String... arguments) throws IOException {
+    List<String> command =
+        new ArrayList<>(
+            List.of("runuser", "-u", owner.orElseThrow().getName(), "--", launcher.toString()));
+    command.addAll(List.of(arguments));
+    return execute(command);
   }
 
   private static boolean runs(Path unit, StateDirectory state) throws IOException {

@@ -1,5 +1,7 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.directory.DirectoryDoctor;
+import dev.marmot.directory.Exclusions;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
@@ -12,6 +14,7 @@ import dev.marmot.node.trust.JoinToken;
 import dev.marmot.node.units.Lists;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.content.DataSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +52,9 @@ final class TokenJoin {
       description =
           "Take the place of node N, which must be down. Writes that it had not replicated are lost.")
   private @Nullable String replace;
+
+  @Option(names = "--yes", description = "Do not ask before existing data is replaced.")
+  private boolean yes;
 
   /** False for the command line that addresses a node with {@code --follow}. */
   boolean isWanted(Environment environment) {
@@ -90,6 +96,7 @@ final class TokenJoin {
         setup.isRepeated()
             ? resume(setup, members.get(0), replaced)
             : enroll(
+                environment,
                 setup,
                 new Applicant(
                     members,
@@ -127,10 +134,10 @@ final class TokenJoin {
   /** It has its certificate, so the token may have expired. */
   private static NodeId resume(ServerSetup setup, Address member, int replaced) throws IOException {
     int id = setup.storedId().value();
-    if (replaced > 0 ? replaced != id : !setup.options.containsKey("join")) {
+    if (replaced > 0 ? replaced != id : !setup.options.containsKey("join") && !setup.isMoved()) {
       throw setup.otherNode("node " + id);
     }
-    if (!setup.hasStarted()) {
+    if (!setup.hasStarted() || setup.isMoved()) {
       setup.options.put("join", member.toString());
     }
     var unused = setup.check(OwnAddress::detect);
@@ -138,7 +145,8 @@ final class TokenJoin {
     return new NodeId(id);
   }
 
-  private static NodeId enroll(ServerSetup setup, Applicant applicant, int replaced)
+  private NodeId enroll(
+      Environment environment, ServerSetup setup, Applicant applicant, int replaced)
       throws IOException, GeneralSecurityException, InterruptedException {
     Map<String, String> options = setup.options;
     List<String> missing =
@@ -153,9 +161,48 @@ final class TokenJoin {
     applicant.settings().forEach(options::putIfAbsent);
     options.put("join", applicant.member().toString());
     Address advertise = setup.check(() -> host);
+    confirmReplacement(environment, options, applicant.dataBytes());
     setup.createDirectories();
     NodeId node = applicant.enroll(setup.state, advertise, replaced);
     setup.checkNoEarlierNode(node);
     return node;
+  }
+
+  /** A script is only warned, as it cannot answer. */
+  private void confirmReplacement(
+      Environment environment, Map<String, String> options, Optional<Long> cluster)
+      throws IOException {
+    String data = options.getOrDefault("data-dir", options.get("db-path"));
+    if (data == null || !Files.exists(Path.of(data))) {
+      return;
+    }
+    long own =
+        options.containsKey("data-dir")
+            ? DirectoryDoctor.examine(
+                    Path.of(data), new Exclusions(Lists.parse(options.getOrDefault("exclude", ""))))
+                .bytes()
+            : DataSize.ofDatabase(Path.of(data));
+    if (own == 0) {
+      return;
+    }
+    environment
+        .err()
+        .println(
+            RowText.printable(
+                "warning: %s has %,d bytes of data. Joining replaces it with the cluster's, and sets it aside."
+                    .formatted(data, own)));
+    cluster
+        .filter(bytes -> bytes < own / 2)
+        .ifPresent(
+            bytes ->
+                environment
+                    .err()
+                    .printf(
+                        "warning: the cluster %s. If this server has the real data, run `marmot init` here, and join the others to it.%n",
+                        bytes == 0 ? "is empty" : "has only %,d bytes".formatted(bytes)));
+    Question question = new Question(environment);
+    if (!yes && question.isPossible()) {
+      question.confirm("Replace it?");
+    }
   }
 }

@@ -1,10 +1,12 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.archive.AmbiguousStoreException;
 import dev.marmot.node.archive.Archive;
-import dev.marmot.node.archive.RestorePoint;
 import dev.marmot.node.archive.Retrieval;
+import dev.marmot.node.start.FromStore;
 import dev.marmot.node.units.Lists;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.doctor.Doctor;
@@ -13,8 +15,10 @@ import dev.marmot.sqlite.doctor.Report;
 import dev.marmot.sqlite.schema.Frameworks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -59,6 +63,15 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
     return new WritersChoice(choice.writers, choice.reason, frameworks.wideKeys());
   }
 
+  /** Completes the options with those of a backup. */
+  static void inherit(BackupSettings backup, Map<String, String> options) {
+    Map<String, String> inherited = new HashMap<>(backup.options());
+    if (options.containsKey("writers")) {
+      inherited.remove("standby-writes");
+    }
+    inherited.forEach(options::putIfAbsent);
+  }
+
   /** What several writers would do to queues and locks; empty if there are none. */
   static Optional<String> contention(Frameworks frameworks) {
     return Optional.of(frameworks.queuesAndLocks())
@@ -83,7 +96,11 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
       Path scratch = Files.createTempDirectory(volume, "marmot-init-");
       try {
         Path copy = scratch.resolve("restored.db");
-        var unused = new Retrieval(store, step -> {}).restore(RestorePoint.NEWEST, copy);
+        var unused = new Retrieval(store, step -> {}).restore(FromStore.point(options), copy);
+        inherit(BackupSettings.of(copy), options);
+        if (options.containsKey("writers")) {
+          return new WritersChoice("primary", "the store's cluster had one");
+        }
         Report report =
             new Doctor(TablePatterns.of(Lists.parse(options.getOrDefault("exclude", ""))), true)
                 .examine(copy);
@@ -95,6 +112,8 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
       } finally {
         FileTrees.delete(scratch);
       }
+    } catch (AmbiguousStoreException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
     } catch (IOException | SqliteReplicationException | DatabaseFileException e) {
       // Only the node's service may have the store's credentials.
       return new WritersChoice(

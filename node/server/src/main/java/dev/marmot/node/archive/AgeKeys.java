@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -86,6 +87,11 @@ final class AgeKeys {
 
   private void add(SshKey key) {
     recipients.put(key.publicKey(), key);
+  }
+
+  /** Equal for the same recipients. */
+  String publicKeys() {
+    return String.join(" ", new TreeSet<>(recipients.keySet()));
   }
 
   List<RecipientStanzaWriter> recipients() {

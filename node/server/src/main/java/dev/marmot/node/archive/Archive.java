@@ -1,44 +1,46 @@
 package dev.marmot.node.archive;
 
-import dev.marmot.directory.BackupFile;
 import dev.marmot.node.archive.StoredFile.Sort;
-import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import java.util.zip.CRC32C;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.LongFunction;
 
 /** A snapshot store (docs/operations/snapshot-store.md). Immutable; calls block. */
 public record Archive(ObjectStore store, Packing packing) {
-  private static final Logger log = LoggerFactory.getLogger(Archive.class);
-  private static final int BUFFER_BYTES = 1 << 20;
-  private static final int PART_BYTES = 64 * BUFFER_BYTES;
+  static final int PART_BYTES = 64 << 20;
 
-  /**
-   * For so long a snapshot waits for a store that is away, and then goes on with the part that
-   * failed.
-   */
-  private static final Duration PATIENCE = Duration.ofMinutes(30);
+  private interface FileReader<T> {
+    T read(Path file) throws IOException;
+  }
 
   /** What it has now. */
   public Holdings holdings() throws IOException {
     try {
-      return Holdings.of(store.list());
+      Holdings listed = Holdings.of(store.list());
+      Map<String, StoreHead> heads = new HashMap<>();
+      for (String history : listed.histories()) {
+        readHead(history).ifPresent(head -> heads.put(history, head));
+      }
+      // A cluster may have shipped between the listing and its head.
+      return (listed.with(heads).incomplete().findAny().isEmpty()
+              ? listed
+              : Holdings.of(store.list()))
+          .with(heads);
     } catch (IOException e) {
       throw failure("look into", e);
     }
@@ -64,73 +66,101 @@ public record Archive(ObjectStore store, Packing packing) {
         "cannot %s the snapshot store %s: %s".formatted(what, store, why), cause);
   }
 
-  /**
-   * Stores a snapshot, part by part.
-   *
-   * @param progress told before each attempt how many bytes are stored; what it throws ends the
-   *     work
-   */
-  public StoredFile save(
-      Path snapshot, long position, String history, TablePatterns excluded, LongConsumer progress)
-      throws IOException, InterruptedException {
-    Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
-
-    long size = Files.size(snapshot);
-    Path packed = Path.of(snapshot + ".part");
-    Files.deleteIfExists(packed); // of a process that was killed during its upload
-    PrivateFiles.create(packed);
-    try (InputStream in = Files.newInputStream(snapshot)) {
-      CRC32C checksum = new CRC32C();
-      byte[] buffer = new byte[BUFFER_BYTES];
-      int parts = 0;
-      for (long done = 0; done < size; done += PART_BYTES) {
-        try (OutputStream out = packing.pack(packed)) {
-          for (int i = 0; i < PART_BYTES / BUFFER_BYTES; i++) {
-            int length = in.readNBytes(buffer, 0, buffer.length);
-            checksum.update(buffer, 0, length);
-            out.write(buffer, 0, length);
-          }
-        }
-        put(
-            new StoredFile(history, Sort.PARTS, position, ++parts, now, packing.suffix()),
-            packed,
-            done,
-            progress);
-      }
-      Files.writeString(
-          packed,
-          new StoredSnapshot(size, checksum.getValue(), excluded, BackupFile.isBackup(snapshot))
-              .json());
-      StoredFile saved = new StoredFile(history, Sort.SNAPSHOTS, position, parts, now, ".json");
-      put(saved, packed, size, progress);
-      return saved;
+  /** Empty if that history has none, or no name yet. */
+  public Optional<StoreHead> head(String history) throws IOException {
+    try {
+      return history.isEmpty() ? Optional.empty() : readHead(history);
     } catch (IOException e) {
-      throw failure("write to", e);
-    } finally {
-      Files.deleteIfExists(packed);
+      throw failure("look into", e);
     }
   }
 
-  /** While nothing is stored there is nothing to resume, and the store may be misspelt. */
-  private void put(StoredFile name, Path file, long done, LongConsumer progress)
-      throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    Backoff backoff = new Backoff(Duration.ofSeconds(30));
-    while (true) {
-      progress.accept(done);
-      try {
-        store.put(name.name(), file);
-        return;
-      } catch (IOException e) {
-        if (done == 0 || System.nanoTime() - deadline > 0) {
-          throw e;
-        }
-        log.atWarn()
-            .addKeyValue("file", name.name())
-            .addKeyValue("reason", e.getMessage())
-            .log("upload to the snapshot store failed, retrying");
-        backoff.pause();
-      }
+  private Optional<StoreHead> readHead(String history) throws IOException {
+    return read(
+        StoreHead.name(history),
+        file -> StoreHead.parse(history, Files.readString(file, StandardCharsets.ISO_8859_1)));
+  }
+
+  /**
+   * Returns the head of a history, and writes one first if need be. Call before any other write.
+   */
+  public StoreHead claim(String history, String continues) throws IOException {
+    Optional<StoreHead> found = head(history);
+    if (found.isPresent()) {
+      return found.get();
+    }
+    Holdings holdings = holdings();
+    return putHead(
+        history,
+        holdings.histories().contains(history)
+            ? holdings.head(history)
+            : new StoreHead(Instant.now(), Instant.now(), -1, continues));
+  }
+
+  /** Returns it, once it is stored. */
+  public StoreHead putHead(String history, StoreHead head) throws IOException {
+    Path file = Files.createTempFile("marmot-head-", "");
+    try {
+      store.put(StoreHead.name(history), Files.writeString(file, head.json()));
+      return head;
+    } catch (IOException e) {
+      throw failure("write to", e);
+    } finally {
+      Files.delete(file);
+    }
+  }
+
+  Optional<StoredSnapshot> description(StoredFile snapshot) throws IOException {
+    return read(snapshot.name(), file -> StoredSnapshot.read(snapshot.history(), file));
+  }
+
+  /**
+   * @param what cannot be done without it
+   */
+  StoredSnapshot existingDescription(StoredFile snapshot, String what) throws IOException {
+    try {
+      return description(snapshot)
+          .orElseThrow(() -> new IOException("it has just been deleted; try again"));
+    } catch (IOException e) {
+      throw failure(
+          what,
+          new IOException("%s cannot be used: %s".formatted(snapshot.name(), e.getMessage()), e));
+    }
+  }
+
+  /** Whether an earlier release would restore this snapshot, and miss changes in dated folders. */
+  public boolean hasFormerLayout(StoredFile snapshot) throws IOException {
+    return read(snapshot.name(), StoredSnapshot::hasFormerLayout).orElse(true);
+  }
+
+  private <T> Optional<T> read(String name, FileReader<T> reader) throws IOException {
+    Path scratch = Files.createTempDirectory("marmot-store-");
+    try {
+      Path file = store.get(List.of(name), scratch).resolve(name);
+      return Files.notExists(file) ? Optional.empty() : Optional.of(reader.read(file));
+    } finally {
+      FileTrees.delete(scratch);
+    }
+  }
+
+  /**
+   * Stores a snapshot.
+   *
+   * @param current whether all members know chunks and dated folders
+   * @param progress told how many bytes are stored; what it throws ends the work
+   */
+  public StoredFile save(
+      Path snapshot,
+      long position,
+      String history,
+      TablePatterns excluded,
+      boolean current,
+      LongConsumer progress)
+      throws IOException {
+    try {
+      return new SnapshotUpload(this, snapshot, position, history, progress).run(excluded, current);
+    } catch (IOException e) {
+      throw failure("write to", e);
     }
   }
 
@@ -138,20 +168,16 @@ public record Archive(ObjectStore store, Packing packing) {
    * Stores the next changes of a feed, up to the end of a position.
    *
    * @param after position up to which they are stored
-   * @param feed gives the next pieces; none when there are no more
-   * @param reached up to where the feed has been read, including positions without changes
+   * @param feed gives the pieces that follow a stored position; none when there are no more
    * @param scratch a file that may be overwritten
+   * @param dated whether all members know dated folders
    * @return up to where they are stored now
    */
   public long ship(
-      String history,
-      long after,
-      Supplier<List<FeedPiece>> feed,
-      LongSupplier reached,
-      Path scratch)
+      String history, long after, LongFunction<List<FeedPiece>> feed, Path scratch, boolean dated)
       throws IOException {
     Instant began = Instant.now();
-    List<FeedPiece> pieces = next(feed, reached, after);
+    List<FeedPiece> pieces = feed.apply(after);
     if (pieces.isEmpty()) {
       return after;
     }
@@ -167,7 +193,7 @@ public record Archive(ObjectStore store, Packing packing) {
           pieces =
               last.getLast() && Files.size(scratch) >= PART_BYTES
                   ? List.of()
-                  : next(feed, reached, last.getPosition());
+                  : feed.apply(last.getPosition());
         }
       }
       // The time up to which the store is complete; a full part leaves a backlog behind.
@@ -175,7 +201,8 @@ public record Archive(ObjectStore store, Packing packing) {
       boolean full = Files.size(scratch) >= PART_BYTES && last.getMillis() > 0;
       Instant upTo = full || newest.isAfter(began) ? newest : began;
       store.put(
-          new StoredFile(history, Sort.CHANGES, after, last.getPosition(), upTo, packing.suffix())
+          new StoredFile(
+                  history, Sort.CHANGES, after, last.getPosition(), upTo, packing.suffix(), dated)
               .name(),
           scratch);
       return last.getPosition();
@@ -184,19 +211,6 @@ public record Archive(ObjectStore store, Packing packing) {
     } finally {
       Files.deleteIfExists(scratch);
     }
-  }
-
-  /**
-   * Positions without changes at the end of the feed become one empty piece: without it a restore
-   * could not tell them from changes that were not shipped. It has no time, so it never ends a
-   * restore to a point in time.
-   */
-  private static List<FeedPiece> next(
-      Supplier<List<FeedPiece>> feed, LongSupplier reached, long stored) {
-    List<FeedPiece> pieces = feed.get();
-    return pieces.isEmpty() && reached.getAsLong() > stored
-        ? List.of(FeedPiece.newBuilder().setPosition(reached.getAsLong()).setLast(true).build())
-        : pieces;
   }
 
   /** Deletes files. A snapshot is gone before its parts are. */

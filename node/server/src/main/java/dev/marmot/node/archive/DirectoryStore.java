@@ -4,8 +4,10 @@ import dev.marmot.sqlite.db.WalSync;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,7 +15,7 @@ import java.util.stream.Stream;
 
 /** A store in a directory of this machine, which may be mounted from elsewhere. Immutable. */
 record DirectoryStore(Path root) implements ObjectStore {
-  private static final int DEPTH = 3;
+  private static final int DEPTH = 5;
 
   @Override
   public void put(String name, Path file) throws IOException {
@@ -50,12 +52,16 @@ record DirectoryStore(Path root) implements ObjectStore {
   private void list(Path directory, int depth, Map<String, Long> sizes) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
-        if (depth == 1) {
+        if (!Files.isDirectory(file)) {
           sizes.put(root.relativize(file).toString(), file.toFile().length());
-        } else if (Files.isDirectory(file) && !file.endsWith("lost+found")) {
+        } else if (depth > 1 && !file.endsWith("lost+found")) {
           list(file, depth - 1, sizes);
         }
       }
+    } catch (NoSuchFileException e) {
+      if (depth == DEPTH) {
+        throw e;
+      } // otherwise it has just been pruned
     }
   }
 
@@ -76,6 +82,16 @@ record DirectoryStore(Path root) implements ObjectStore {
   public void delete(List<String> names) throws IOException {
     for (String name : names) {
       Files.deleteIfExists(root.resolve(name));
+    }
+  }
+
+  @Override
+  public void removeEmptyFolders(String folder) throws IOException {
+    try (Stream<Path> paths = Files.walk(root.resolve(folder))) {
+      for (Path path :
+          paths.filter(Files::isDirectory).sorted(Comparator.reverseOrder()).toList()) {
+        var unused = path.toFile().delete(); // fails unless it is empty
+      }
     }
   }
 

@@ -33,7 +33,7 @@ public record KeepPolicy(int days, int weeks, int months) {
       Pattern.compile("(\\d{1,4})d(?:/(\\d{1,4})w)?(?:/(\\d{1,4})m)?");
 
   /** What belongs to no snapshot may be on its way to one for so long. */
-  private static final Duration UPLOAD = Duration.ofDays(2);
+  static final Duration UPLOAD = Duration.ofDays(2);
 
   /**
    * Reads one.
@@ -95,7 +95,10 @@ public record KeepPolicy(int days, int weeks, int months) {
         .snapshots()
         .forEach(
             snapshot ->
-                first.putIfAbsent(period.apply(snapshot.time().atZone(ZoneOffset.UTC)), snapshot));
+                first.putIfAbsent(
+                    List.of(
+                        snapshot.history(), period.apply(snapshot.time().atZone(ZoneOffset.UTC))),
+                    snapshot));
     first.values().removeIf(snapshot -> !snapshot.time().isAfter(since.toInstant()));
     return first.values();
   }

@@ -15,7 +15,16 @@ public interface ObjectStore {
   void put(String name, Path file) throws IOException;
 
   /**
-   * Makes files readable here.
+   * Stores files that lie below a directory under their names. A failure can leave a part of one.
+   */
+  default void putAll(Path directory, List<String> names) throws IOException {
+    for (String name : names) {
+      put(name, directory.resolve(name));
+    }
+  }
+
+  /**
+   * Makes files readable here, as far as they exist.
    *
    * @param scratch a directory for copies, if any are needed
    * @return the directory below which they are, under their names
@@ -26,6 +35,9 @@ public interface ObjectStore {
   Map<String, Long> list() throws IOException;
 
   void delete(List<String> names) throws IOException;
+
+  /** Removes a folder and those below it, as far as they have no files. */
+  void removeEmptyFolders(String folder) throws IOException;
 
   /** For a store without Marmot's files: throws unless it is certainly there, and empty. */
   default void checkUnused() throws IOException {

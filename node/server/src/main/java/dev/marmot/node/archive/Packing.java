@@ -13,10 +13,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.util.List;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * How files lie in a store: in zstd with its checksum, and with a key also in age, so that the
@@ -24,14 +27,19 @@ import java.util.List;
  */
 public final class Packing {
   /** Nothing is encrypted. */
-  public static final Packing PLAIN = new Packing(List.of(), List.of());
+  public static final Packing PLAIN = new Packing(List.of(), List.of(), "");
 
   private static final String ENCRYPTED = ".zst.age";
 
   private final List<RecipientStanzaWriter> recipients;
   private final List<RecipientStanzaReader> identities;
+  private final String publicKeys;
 
-  private Packing(List<RecipientStanzaWriter> recipients, List<RecipientStanzaReader> identities) {
+  private Packing(
+      List<RecipientStanzaWriter> recipients,
+      List<RecipientStanzaReader> identities,
+      String publicKeys) {
+    this.publicKeys = publicKeys;
     this.recipients = recipients;
     this.identities = identities;
   }
@@ -44,10 +52,31 @@ public final class Packing {
    */
   public static Packing withKeys(Path file) {
     try {
-      AgeKeys keys = AgeKeys.parse(TextFiles.read(file));
-      return new Packing(keys.recipients(), keys.identities());
+      return withKeys(TextFiles.read(file));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot be read: " + FileFaults.advice(e), e);
+    }
+  }
+
+  /** The same with the text of such a file. */
+  public static Packing withKeys(String text) {
+    AgeKeys keys = AgeKeys.parse(text);
+    return new Packing(keys.recipients(), keys.identities(), keys.publicKeys());
+  }
+
+  /**
+   * Names content. The names depend on the recipients, so that a new one can open a whole snapshot,
+   * and so that the store alone cannot test a guess of the content.
+   */
+  Mac namer(String history) {
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(
+          new SecretKeySpec(
+              (history + " " + publicKeys).getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
+      return mac;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("Java lacks HMAC-SHA256", e);
     }
   }
 

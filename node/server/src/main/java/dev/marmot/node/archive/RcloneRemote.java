@@ -83,7 +83,7 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
               new RcloneRemote(
                   text,
                   "sftp",
-                  url.getPath(),
+                  url.getPath().replaceFirst("^/~/*$", ".").replaceFirst("^/~/+", ""),
                   Map.of(
                       "host",
                       server.host(),
@@ -138,6 +138,6 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
   }
 
   String file(String name) {
-    return path.replaceFirst("/?$", "/") + name;
+    return (path.endsWith(":") ? path : path.replaceFirst("/?$", "/")) + name;
   }
 }

@@ -21,6 +21,12 @@ import java.util.stream.Stream;
 final class RcloneStore implements ObjectStore {
   static final String PASSWORD = "MARMOT_STORE_PASSWORD";
 
+  /** Before a variable that is for rclone alone: the application inherits none of Marmot's. */
+  private static final String OWN = "MARMOT_STORE_";
+
+  private static final String AWS_IDENTITY =
+      "AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|PROFILE)";
+
   /** The exit code of rclone for a directory that is not there. */
   private static final int NO_DIRECTORY = 3;
 
@@ -41,6 +47,24 @@ final class RcloneStore implements ObjectStore {
     run(List.of(), "copyto", "--no-check-dest", file.toAbsolutePath().toString(), first);
     if (!appearsWhole) {
       run(List.of(), "moveto", first, remote.file(name));
+    }
+  }
+
+  @Override
+  public void putAll(Path directory, List<String> names) throws IOException {
+    run(
+        names,
+        "copy",
+        "--files-from-raw=-",
+        "--no-traverse",
+        directory.toAbsolutePath().toString(),
+        remote.path());
+  }
+
+  @Override
+  public void removeEmptyFolders(String folder) throws IOException {
+    if (!remote.backend().equals("s3")) {
+      run(List.of(), "rmdirs", remote.file(folder));
     }
   }
 
@@ -110,9 +134,10 @@ final class RcloneStore implements ObjectStore {
               .redirectOutput(said.resolve("out").toFile())
               .redirectError(said.resolve("err").toFile());
       rclone.environment().putAll(environment);
+      preferOwnVariables(rclone.environment());
       rclone.environment().putAll(settings);
       int code = await(rclone);
-      if (code != 0 && !(code == NO_DIRECTORY && arguments[0].equals("lsf"))) {
+      if (code != 0 && !(code == NO_DIRECTORY && !isUpload(arguments))) {
         String all = new String(Files.readAllBytes(said.resolve("err")), StandardCharsets.UTF_8);
         String last =
             all.replaceFirst("(?s).*\\d{4}/\\d\\d/\\d\\d [\\d:]{8} ", "")
@@ -124,6 +149,23 @@ final class RcloneStore implements ObjectStore {
     } finally {
       FileTrees.delete(said);
     }
+  }
+
+  private boolean isUpload(String... arguments) {
+    return arguments[0].matches("copy.*|moveto")
+        && arguments[arguments.length - 1].startsWith(remote.path());
+  }
+
+  /**
+   * The store's own credentials must not mix with those that the application has for its buckets.
+   */
+  static void preferOwnVariables(Map<String, String> variables) {
+    Map<String, String> own = new HashMap<>(variables);
+    own.keySet().removeIf(name -> !name.matches(OWN + "(AWS|RCLONE)_.+"));
+    if (own.keySet().stream().anyMatch(name -> name.matches(OWN + AWS_IDENTITY))) {
+      variables.keySet().removeIf(name -> name.matches(AWS_IDENTITY));
+    }
+    own.forEach((name, value) -> variables.put(name.substring(OWN.length()), value));
   }
 
   /** Java searches only the PATH of the process, and an embedded node may have its own. */

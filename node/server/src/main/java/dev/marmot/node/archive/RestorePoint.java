@@ -1,12 +1,13 @@
 package dev.marmot.node.archive;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * How far a restore goes. Immutable.
  *
- * @param history the life of the cluster; empty: the newest one that has the time
+ * @param history the life of the cluster; empty: the only current one at that time
  * @param time it ends before the first transaction that is later
  * @param position it ends with this one
  */
@@ -20,20 +21,31 @@ public record RestorePoint(
     return position.filter(last -> at > last).isEmpty() && time.filter(when::isAfter).isEmpty();
   }
 
-  /**
-   * The snapshot from which it is reached soonest. A position says nothing about which life is
-   * meant.
-   */
-  Optional<StoredFile> base(Holdings holdings) {
+  /** The same in one history. */
+  public RestorePoint in(String name) {
+    return new RestorePoint(Optional.of(name), time, position);
+  }
+
+  /** The histories that it can mean. A position says nothing about that. */
+  List<String> histories(Holdings holdings) {
     return history
-        .or(
+        .map(List::of)
+        .orElseGet(
             () ->
-                holdings.newest(snapshot -> includes(-1, snapshot.time())).map(StoredFile::history))
-        .flatMap(
-            life ->
-                holdings.newest(
-                    snapshot ->
-                        snapshot.history().equals(life)
-                            && includes(snapshot.position(), snapshot.time())));
+                holdings.current(
+                    holdings.snapshots().stream()
+                        .filter(it -> includes(-1, it.time()))
+                        .map(StoredFile::history)
+                        .distinct()
+                        .toList()));
+  }
+
+  /** The snapshot from which it is reached soonest; empty also if the history is ambiguous. */
+  Optional<StoredFile> base(Holdings holdings) {
+    List<String> meant = histories(holdings);
+    return holdings.newest(
+        snapshot ->
+            meant.equals(List.of(snapshot.history()))
+                && includes(snapshot.position(), snapshot.time()));
   }
 }

@@ -1,6 +1,7 @@
 package dev.marmot.node.archive;
 
 import dev.marmot.directory.BackupFile;
+import dev.marmot.directory.BackupSequence;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.raft.file.FileTrees;
@@ -17,16 +18,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -58,8 +57,10 @@ public final class Retrieval {
     void apply(FeedPiece piece) throws IOException;
   }
 
+  private record Download(String name, long bytes) {}
+
   private interface FileUse {
-    void use(StoredFile name, Path file) throws IOException;
+    void use(int index, Path file) throws IOException;
   }
 
   /** Looks into the store; progress is told in words. */
@@ -71,17 +72,21 @@ public final class Retrieval {
 
   /** Whether the store holds a directory at that point, and not a database. */
   public boolean holdsDirectory(RestorePoint point) throws IOException {
-    StoredFile snapshot = base(point);
-    List<StoredSnapshot> known = new ArrayList<>();
-    try {
-      each(
-          List.of(snapshot),
-          Path.of(System.getProperty("java.io.tmpdir"), "snapshot"),
-          (name, file) -> known.add(StoredSnapshot.read(file)));
-    } catch (IOException e) {
-      throw archive.failure("restore from", e);
-    }
-    return known.get(0).directory();
+    return archive.existingDescription(base(point), "restore from").directory();
+  }
+
+  /** The point in a history, if that has it and the point names no other. */
+  public RestorePoint preferring(String history, RestorePoint point) {
+    return point.history().isEmpty()
+            && !point.equals(RestorePoint.NEWEST)
+            && point.in(history).base(holdings).isPresent()
+        ? point.in(history)
+        : point;
+  }
+
+  /** Makes an ordinary database, or the backup file of a directory. */
+  public Restored download(RestorePoint point, Path file) throws IOException {
+    return holdsDirectory(point) ? downloadBackup(point, file) : restoreDatabase(point, file);
   }
 
   /** Makes an ordinary database where there is none, or fills an empty directory. */
@@ -90,23 +95,32 @@ public final class Retrieval {
   }
 
   private Restored restoreDirectory(RestorePoint point, Path target) throws IOException {
-    StoredFile snapshot = base(point);
-    SqliteVersion.check(); // loads the library as the rest of Marmot does
     try (RestoreTarget directory = new RestoreTarget(target)) {
-      Path file = directory.scratchFile();
-      try {
-        var unused = assemble(snapshot, file);
-        try (BackupFile backup = BackupFile.open(file, true)) {
-          replay(snapshot, backup::apply, point, file);
-          backup.seal(time);
-        }
-      } catch (IOException e) {
-        throw archive.failure("restore from", e);
-      }
+      Restored done = downloadBackup(point, directory.scratchFile());
       progress.accept("writing the files");
-      try (BackupFile backup = BackupFile.open(file, false)) {
+      try (BackupFile backup = BackupFile.open(directory.scratchFile(), false)) {
         directory.fill(backup);
       }
+      return done;
+    }
+  }
+
+  private Restored downloadBackup(RestorePoint point, Path file) throws IOException {
+    StoredFile snapshot = base(point);
+    SqliteVersion.check(); // loads the library as the rest of Marmot does
+    try {
+      if (!assemble(snapshot, file).chunks().isEmpty()) {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
+          Files.delete(file);
+          BackupSequence.read(in, PrivateFiles.create(file));
+        }
+      }
+      try (BackupFile backup = BackupFile.open(file, true)) {
+        replay(snapshot, backup::apply, point, file);
+        backup.seal(time);
+      }
+    } catch (IOException e) {
+      throw archive.failure("restore from", e);
     }
     return new Restored(snapshot, position, time);
   }
@@ -138,7 +152,13 @@ public final class Retrieval {
     return SqliteSnapshot.openUnchanged(file);
   }
 
-  private StoredFile base(RestorePoint point) throws IOException {
+  /** The snapshot from which it reaches a point. */
+  public StoredFile base(RestorePoint point) throws IOException {
+    List<String> histories = point.histories(holdings);
+    if (histories.size() > 1) {
+      throw new AmbiguousStoreException(
+          archive.store(), histories.stream().map(holdings::describe).toList());
+    }
     String why =
         holdings.snapshots().isEmpty()
             ? "it has no snapshot; check the URL"
@@ -149,35 +169,41 @@ public final class Retrieval {
   }
 
   private StoredSnapshot assemble(StoredFile snapshot, Path file) throws IOException {
-    List<StoredSnapshot> known = new ArrayList<>();
+    StoredSnapshot known = archive.existingDescription(snapshot, "read");
+    List<Download> parts =
+        known.chunks().isEmpty()
+            ? downloads(holdings.parts(snapshot))
+            : known.chunks().stream()
+                .map(it -> new Download(it.name(), holdings.chunks().getOrDefault(it, 0L)))
+                .toList();
     CRC32C checksum = new CRC32C();
     try (OutputStream out =
         new BufferedOutputStream(
             new CheckedOutputStream(Files.newOutputStream(PrivateFiles.create(file)), checksum),
             BUFFER_BYTES)) {
       each(
-          Stream.concat(Stream.of(snapshot), holdings.parts(snapshot).stream()).toList(),
+          parts,
           file,
-          (name, part) -> {
-            if (name.equals(snapshot)) {
-              known.add(StoredSnapshot.read(part));
-              return;
-            }
+          (index, part) -> {
             progress.accept(
-                "downloading part %d of %d of the snapshot"
-                    .formatted(name.number(), snapshot.number()));
+                "downloading part %d of %d of the snapshot".formatted(index + 1, parts.size()));
             try (InputStream in = archive.packing().unpack(part)) {
               in.transferTo(out);
             }
           });
     }
-    if (Files.size(file) != known.get(0).bytes()
-        || checksum.getValue() != known.get(0).checksum()) {
+    if (Files.size(file) != known.bytes() || checksum.getValue() != known.checksum()) {
       throw new IOException(
           "parts of %s are missing or damaged; delete that file, and the snapshot before it is used"
               .formatted(snapshot.name()));
     }
-    return known.get(0);
+    return known;
+  }
+
+  private List<Download> downloads(List<StoredFile> files) {
+    return files.stream()
+        .map(it -> new Download(it.name(), holdings.sizes().getOrDefault(it, 0L)))
+        .toList();
   }
 
   private void replay(StoredFile snapshot, PieceUse replay, RestorePoint point, Path file)
@@ -186,21 +212,23 @@ public final class Retrieval {
     time = snapshot.time();
     arrived = point.position().equals(Optional.of(position));
 
+    List<StoredFile> chain = holdings.chain(snapshot);
     each(
-        holdings.chain(snapshot),
+        downloads(chain),
         file,
-        (name, changes) -> {
+        (index, changes) -> {
           progress.accept("replaying the changes after position " + position);
           try (InputStream in =
               new BufferedInputStream(archive.packing().unpack(changes), BUFFER_BYTES)) {
             replay(in, point, replay);
           }
-          if (!arrived && position != name.number()) {
+          if (!arrived && position != chain.get(index).number()) {
             throw new IOException("it is truncated");
           }
         });
     boolean more =
         holdings.shipped(snapshot.history()) > position
+            || holdings.head(snapshot.history()).position() > position
             || holdings
                 .newest(
                     later ->
@@ -210,7 +238,7 @@ public final class Retrieval {
         point.time().filter(at -> !at.isAfter(holdings.reachTime(snapshot))).isPresent();
     if (!arrived && !covered && (more || point.position().isPresent())) {
       throw new IOException(
-          "the changes right after position %d (%s) are not in it; --at-position %d goes as far as it can"
+          "the changes right after position %d (%s) are not in it, or not in its listing; --at-position %d goes as far as it can"
               .formatted(position, time, position));
     }
   }
@@ -240,21 +268,24 @@ public final class Retrieval {
     }
   }
 
-  private void each(List<StoredFile> files, Path beside, FileUse use) throws IOException {
-    Deque<StoredFile> left = new ArrayDeque<>(files);
-    while (!left.isEmpty() && !arrived) {
-      List<StoredFile> group = new ArrayList<>();
+  private void each(List<Download> files, Path beside, FileUse use) throws IOException {
+    int next = 0;
+    while (next < files.size() && !arrived) {
+      List<String> group = new ArrayList<>();
       for (long bytes = 0;
-          bytes < GROUP_BYTES && group.size() < GROUP_FILES && !left.isEmpty();
-          group.add(left.remove())) {
-        bytes += holdings.sizes().getOrDefault(left.element(), 0L);
+          bytes < GROUP_BYTES
+              && group.size() < GROUP_FILES
+              && next + group.size() < files.size(); ) {
+        Download file = files.get(next + group.size());
+        bytes += file.bytes();
+        group.add(file.name());
       }
       Path scratch =
           Files.createTempDirectory(beside.toAbsolutePath().resolveSibling(""), "marmot-restore-");
       try {
-        Path root = archive.store().get(group.stream().map(StoredFile::name).toList(), scratch);
-        for (StoredFile name : group) {
-          useUnlessArrived(name, root, use);
+        Path root = archive.store().get(group, scratch);
+        for (String name : group) {
+          useUnlessArrived(next++, name, root, use);
         }
       } finally {
         FileTrees.delete(scratch);
@@ -262,13 +293,16 @@ public final class Retrieval {
     }
   }
 
-  private void useUnlessArrived(StoredFile name, Path root, FileUse use) throws IOException {
+  private void useUnlessArrived(int index, String name, Path root, FileUse use) throws IOException {
     try {
       if (!arrived) {
-        use.use(name, root.resolve(name.name()));
+        use.use(index, root.resolve(name));
       }
     } catch (IOException | CodecException e) {
-      throw new IOException("%s cannot be used: %s".formatted(name.name(), e.getMessage()), e);
+      throw new IOException(
+          "%s cannot be used: %s"
+              .formatted(name, e instanceof NoSuchFileException ? "it is missing" : e.getMessage()),
+          e);
     }
   }
 }

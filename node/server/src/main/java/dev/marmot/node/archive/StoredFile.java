@@ -1,6 +1,8 @@
 package dev.marmot.node.archive;
 
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -12,15 +14,28 @@ import java.util.regex.Pattern;
  *
  * @param history the life of a cluster to which the position belongs
  * @param position of a snapshot; of changes, the one after which they begin
- * @param number of a snapshot, how many parts it has; of a part, which it is; of changes, their
- *     last position
+ * @param number of a snapshot, how many parts it has, or 0 if it has chunks; of a part, which it
+ *     is; of changes, their last position
  * @param time when it was made
+ * @param dated whether it lies in a folder {@code DAY/HOUR} below its kind
  */
 public record StoredFile(
-    String history, Sort sort, long position, long number, Instant time, String suffix) {
+    String history,
+    Sort sort,
+    long position,
+    long number,
+    Instant time,
+    String suffix,
+    boolean dated) {
+  private static final DateTimeFormatter FOLDER =
+      DateTimeFormatter.ofPattern("uuuuMMdd/HH/", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final Pattern NAME =
       Pattern.compile(
-          "([\\w-]+)/(snapshots|parts|changes)/([\\d-]\\d{11})_(\\d{12})_([1-9]\\d{0,14})([.a-z]+)");
+          "([\\w-]+)/(snapshots|parts|changes)/(?:\\d{8}/\\d\\d/)?([\\d-]\\d{11})_(\\d{12})_([1-9]\\d{0,14})([.a-z]+)");
+
+  StoredFile(String history, Sort sort, long position, long number, Instant time, String suffix) {
+    this(history, sort, position, number, time, suffix, false);
+  }
 
   /** What it holds. */
   public enum Sort {
@@ -42,16 +57,19 @@ public record StoredFile(
                     Long.parseLong(found.group(3)),
                     Long.parseLong(found.group(4)),
                     Instant.ofEpochMilli(Long.parseLong(found.group(5))),
-                    found.group(6)));
+                    found.group(6),
+                    name.split("/", -1).length > 3))
+        .filter(file -> file.name().equals(name));
   }
 
   /** Below the store's URL. */
   public String name() {
     return String.format(
         Locale.ROOT,
-        "%s/%s/%012d_%012d_%d%s",
+        "%s/%s/%s%012d_%012d_%d%s",
         history,
         sort.name().toLowerCase(Locale.ROOT),
+        dated ? FOLDER.format(time) : "",
         position,
         number,
         time.toEpochMilli(),

@@ -7,6 +7,7 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * What is known of a snapshot in a store besides its name; it lies there as JSON. Immutable.
@@ -15,41 +16,68 @@ import java.nio.file.Path;
  * @param checksum CRC-32C of it
  * @param excluded tables that did not replicate
  * @param directory whether the file is the backup of a directory
+ * @param current whether it is in the layout of format 5, with dated folders and chunks
+ * @param chunks in place of parts; for a directory they hold a {@code BackupSequence}
  */
-record StoredSnapshot(long bytes, long checksum, TablePatterns excluded, boolean directory) {
+record StoredSnapshot(
+    long bytes,
+    long checksum,
+    TablePatterns excluded,
+    boolean directory,
+    boolean current,
+    List<StoredChunk> chunks) {
   private static final int FORMAT = 1;
 
   /** Keeps earlier releases from restoring a directory's backup as a database. */
   private static final int DIRECTORY_FORMAT = 2;
 
+  /** Keeps them from restoring an older state, because they do not find the changes. */
+  private static final int CURRENT_FORMAT = 3;
+
   String json() {
     return new JsonObject()
-        .put("format", directory ? DIRECTORY_FORMAT : FORMAT)
+        .put("format", current ? CURRENT_FORMAT : directory ? DIRECTORY_FORMAT : FORMAT)
         .put("bytes", bytes)
         .put("crc32c", checksum)
         .put("excluded", new JsonArray(excluded.globs()))
+        .put("directory", directory)
+        .put("chunks", new JsonArray(chunks.stream().map(StoredChunk::file).toList()))
         .encodePrettily();
   }
 
-  static StoredSnapshot read(Path file) throws IOException {
+  static StoredSnapshot read(String history, Path file) throws IOException {
     try {
       JsonObject json = new JsonObject(Files.readString(file));
       int format = json.getInteger("format", 0);
-      if (format != FORMAT && format != DIRECTORY_FORMAT) {
+      if (format < FORMAT || format > CURRENT_FORMAT) {
         throw new IOException(
             "it has format %s and this version knows %d; use the version that wrote it"
-                .formatted(json.getValue("format"), DIRECTORY_FORMAT));
+                .formatted(json.getValue("format"), CURRENT_FORMAT));
       }
       return new StoredSnapshot(
           json.getLong("bytes", -1L),
           json.getLong("crc32c", -1L),
-          TablePatterns.of(
-              json.getJsonArray("excluded", new JsonArray()).stream()
-                  .map(String::valueOf)
-                  .toList()),
-          format == DIRECTORY_FORMAT);
+          TablePatterns.of(texts(json, "excluded")),
+          json.getBoolean("directory", format == DIRECTORY_FORMAT),
+          format == CURRENT_FORMAT,
+          texts(json, "chunks").stream()
+              .map(name -> StoredChunk.parse(history, name).orElseThrow(DecodeException::new))
+              .toList());
     } catch (DecodeException | ClassCastException e) {
       throw new IOException("it is damaged", e);
+    }
+  }
+
+  private static List<String> texts(JsonObject json, String field) {
+    return json.getJsonArray(field, new JsonArray()).stream().map(String::valueOf).toList();
+  }
+
+  /** A damaged one counts, too, since a new snapshot is the remedy for both. */
+  static boolean hasFormerLayout(Path file) {
+    try {
+      return !read("", file).current();
+    } catch (IOException e) {
+      return true;
     }
   }
 }

@@ -72,6 +72,11 @@ final class FeedSpec {
         "restore-from",
         "URL",
         "At the first start, restore a missing database, or an empty --data-dir, from this snapshot store.");
+    value(
+        spec,
+        "restore-history",
+        "NAME",
+        "With --restore-from, the history to restore if the store has several clusters.");
   }
 
   private static void former(List<Option> spec) {

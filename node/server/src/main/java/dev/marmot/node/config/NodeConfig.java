@@ -85,12 +85,13 @@ public record NodeConfig(
   }
 
   /** This node's values of the options that must be equal on all nodes; one may change. */
-  public SharedOptions shared() {
+  public SharedOptions shared(SharedOptions defaults) {
     return new SharedOptions(
-        replication.keys().reserve(),
-        replication.keys().except(),
-        replication.keepBoth(),
-        retained.conflictRows());
+            replication.keys().reserve(),
+            replication.keys().except(),
+            replication.keepBoth(),
+            retained.conflictRows())
+        .withDefaults(defaults, options.keySet());
   }
 
   /** Whether this node votes without a database. */

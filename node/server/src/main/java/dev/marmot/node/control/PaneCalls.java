@@ -45,8 +45,17 @@ final class PaneCalls {
         ? audit
             .orElseThrow()
             .around(
-                call.name() + " " + ProtoJson.line((Message) request), () -> ask(method, request))
+                call.name() + " " + ProtoJson.line(withoutSecrets((Message) request)),
+                () -> ask(method, request))
         : ask(method, request);
+  }
+
+  private static Message withoutSecrets(Message request) {
+    Message.Builder shown = request.toBuilder();
+    request.getAllFields().keySet().stream()
+        .filter(field -> field.getOptions().getDebugRedact())
+        .forEach(shown::clearField);
+    return shown.build();
   }
 
   private <Q, R> CompletionStage<R> ask(MethodDescriptor<Q, R> method, Q request) {

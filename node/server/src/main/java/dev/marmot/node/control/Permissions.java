@@ -30,6 +30,9 @@ final class Permissions {
           "/api/v1/openapi.json");
   private static final Set<String> OF_OPERATORS =
       Set.of(
+          "Aside",
+          "ApplicationLogs",
+          "RestartApplication",
           "Conflicts",
           "Held",
           "Sinks",

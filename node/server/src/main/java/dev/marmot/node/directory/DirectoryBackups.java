@@ -3,6 +3,7 @@ package dev.marmot.node.directory;
 import dev.marmot.directory.BackupFile;
 import dev.marmot.directory.DirectoryReplica;
 import dev.marmot.directory.OnlineBackup;
+import dev.marmot.directory.PathScope;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.runtime.LongWork;
@@ -23,16 +24,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Backups of a replicated directory. Thread-safe, for one backup at a time. */
-final class DirectoryBackups implements BackupSource {
+public final class DirectoryBackups implements BackupSource {
   private static final long PAUSE_MILLIS = 5;
   private final DirectoryReplica replica;
   private final Path root;
   private final Path scratch;
+  private final PathScope scope;
 
   /**
    * @param scratch a file that may be overwritten
    */
-  DirectoryBackups(DirectoryReplica replica, Path root, Path scratch) throws IOException {
+  public DirectoryBackups(DirectoryReplica replica, Path root, Path scratch, PathScope scope)
+      throws IOException {
+    this.scope = scope;
     this.replica = replica;
     this.root = root.toRealPath();
     this.scratch = scratch;
@@ -51,6 +55,7 @@ final class DirectoryBackups implements BackupSource {
     task.step(SnapshotSaver.WAITING);
     await(replica.flush(), patience, "its pending writes were not replicated");
     try (OnlineBackup backup = replica.backUp(PrivateFiles.create(scratch))) {
+      backup.limitTo(scope);
       BackupFile.Contents contents = complete(backup, patience, task);
       return new BackupSource.Copy(
           scratch,

@@ -5,6 +5,7 @@ import dev.marmot.directory.DirectoryOptions;
 import dev.marmot.directory.DirectoryReplica;
 import dev.marmot.directory.DirectoryView;
 import dev.marmot.directory.Exclusions;
+import dev.marmot.directory.PathScope;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.format.ClusterFormat;
@@ -80,7 +81,8 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
                 Set.of()),
             loop::wake);
     this.backups =
-        new DirectoryBackups(replica, config.database(), home.path().resolve("backup.db"));
+        new DirectoryBackups(
+            replica, config.database(), home.path().resolve("backup.db"), PathScope.ALL);
   }
 
   /**

@@ -1,6 +1,8 @@
 package dev.marmot.node.discovery;
 
+import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.Search;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
@@ -8,7 +10,9 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
@@ -24,13 +28,13 @@ public final class Rediscovery implements AutoCloseable {
   private final ScheduledExecutorService thread;
   private volatile List<String> warnings = List.of();
 
-  /** Begins at once; with fixed addresses it does nothing. */
+  /** Begins at once. */
   public Rediscovery(NodeConfig config, RaftNode raft, PeerWatch peers) {
     this.config = config;
     this.raft = raft;
     this.peers = peers;
     this.thread = JobThread.open(config.self() + "-discovery");
-    if (config.raft().search().isPresent()) {
+    if (config.raft().search().isPresent() || config.raft().join().isPresent()) {
       JobThread.repeat(thread, "looking for members", EVERY, EVERY, this::look);
     }
   }
@@ -38,8 +42,12 @@ public final class Rediscovery implements AutoCloseable {
   private void look() {
     try {
       if (raft.members().stream().map(Member::id).anyMatch(this::isMissed)) {
-        Lookup.addresses(config.raft().search().orElseThrow())
-            .forEach(address -> raft.meet(address.host(), address.port()));
+        Optional<Search> search = config.raft().search();
+        List<Address> addresses = new ArrayList<>(config.raft().join().stream().toList());
+        if (search.isPresent()) {
+          addresses.addAll(Lookup.addresses(search.get()));
+        }
+        addresses.forEach(address -> raft.meet(address.host(), address.port()));
       }
       warnings = List.of();
     } catch (IOException | RuntimeException e) {

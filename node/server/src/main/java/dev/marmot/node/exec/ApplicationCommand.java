@@ -5,7 +5,6 @@ import dev.marmot.node.config.HealthConfig;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The command line of the application, and the environment in which it starts. Immutable. */
+/** The command line of the application, and the environment in which it starts. Thread-safe. */
 public final class ApplicationCommand {
   private static final List<String> TOOLS = List.of("bash", "setsid", "grep");
   private static final String STOP_SECONDS = "MARMOT_STOP_SECONDS";
@@ -38,6 +37,7 @@ public final class ApplicationCommand {
   private final NodeId self;
   private final Map<String, String> variables;
   private final Optional<Path> cgroup;
+  private final ApplicationOutput output;
 
   /**
    * Checks that this system can supervise an application.
@@ -55,6 +55,7 @@ public final class ApplicationCommand {
   ApplicationCommand(
       ExecConfig config, NodeId self, Map<String, String> variables, Optional<Path> cgroup) {
     this.cgroup = cgroup;
+    this.output = new ApplicationOutput(self);
     this.config = config;
     this.self = self;
     this.variables = Map.copyOf(variables);
@@ -72,6 +73,10 @@ public final class ApplicationCommand {
   private static boolean isOnPath(String tool) {
     return Stream.of(System.getenv().getOrDefault("PATH", "/usr/bin:/bin").split(":", -1))
         .anyMatch(folder -> Files.isExecutable(Path.of(folder, tool)));
+  }
+
+  ApplicationOutput output() {
+    return output;
   }
 
   NodeId self() {
@@ -122,8 +127,8 @@ public final class ApplicationCommand {
     String umask = System.getenv().getOrDefault("MARMOT_UMASK", "");
     ProcessBuilder builder =
         new ProcessBuilder("setsid", "bash", "--norc", "-c", GATE, "marmot-exec", umask)
-            .redirectOutput(Redirect.INHERIT)
-            .redirectError(Redirect.INHERIT);
+            .redirectOutput(output.redirect(false))
+            .redirectError(output.redirect(true));
     prepare(builder.environment(), term);
     builder.environment().putAll(further);
     return builder;

@@ -7,6 +7,7 @@ import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.proxy.Upstream;
 import dev.marmot.node.runtime.Signals;
+import dev.marmot.proto.v1.ApplicationLine;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,6 +46,7 @@ public final class Supervisor implements AutoCloseable {
   private final Thread thread;
   private final Semaphore changes = new Semaphore(0);
   private final Queue<CompletableFuture<StepWarnings>> releases = new ConcurrentLinkedQueue<>();
+  private final Queue<CompletableFuture<StepWarnings>> halts = new ConcurrentLinkedQueue<>();
 
   private volatile @Nullable ApplicationRun run;
   private volatile @Nullable String warning;
@@ -101,7 +103,7 @@ public final class Supervisor implements AutoCloseable {
     this.thread = JobThread.daemon(command.self() + "-exec", this::supervise);
     upstream.become(Upstream.State.CLOSED);
     access.watch(changes::release);
-    access.beforeRelease(this::release);
+    access.beforeRelease(() -> request(releases));
   }
 
   /** What the application does on this node. */
@@ -194,9 +196,24 @@ public final class Supervisor implements AutoCloseable {
     JobThread.awaitEnd(thread);
   }
 
-  private CompletableFuture<StepWarnings> release() {
+  /** Ends the present run. The next one begins as soon as {@link Upstream#hold} permits. */
+  public CompletableFuture<StepWarnings> halt() {
+    return request(halts);
+  }
+
+  /** Call when {@link Upstream#hold} may have changed. */
+  public void wake() {
+    changes.release();
+  }
+
+  /** The recent lines of the application that follow a time. */
+  public List<ApplicationLine> output(long afterMicros) {
+    return command.output().after(afterMicros);
+  }
+
+  private CompletableFuture<StepWarnings> request(Queue<CompletableFuture<StepWarnings>> stops) {
     CompletableFuture<StepWarnings> stopped = new CompletableFuture<>();
-    releases.add(stopped);
+    stops.add(stopped);
     changes.release();
     if (ended || !thread.isAlive()) {
       stopped.complete(StepWarnings.NONE);
@@ -222,7 +239,9 @@ public final class Supervisor implements AutoCloseable {
       Thread.currentThread().interrupt();
     } finally {
       ended = true;
-      releases.forEach(stopped -> stopped.complete(StepWarnings.NONE));
+      Stream.concat(releases.stream(), halts.stream())
+          .forEach(stopped -> stopped.complete(StepWarnings.NONE));
+      command.output().close();
     }
   }
 
@@ -240,6 +259,7 @@ public final class Supervisor implements AutoCloseable {
     } else if (view.serving()) {
       granted = view;
     }
+    haltIfWanted();
     ApplicationRun current = run;
     if (current != null) {
       watch(current);
@@ -256,6 +276,23 @@ public final class Supervisor implements AutoCloseable {
     if (view.role() == WriterRole.STANDBY && System.nanoTime() - warnUntil > 0) {
       warning = null;
     }
+  }
+
+  private void haltIfWanted() throws InterruptedException {
+    List<CompletableFuture<StepWarnings>> asked = List.copyOf(halts);
+    if (asked.isEmpty() && !upstream.hold().refuses()) {
+      return;
+    }
+    ApplicationRun current = run;
+    if (current != null) {
+      upstream.become(Upstream.State.STOPPING);
+      CompletableFuture<?> drained = upstream.drain();
+      current.waitWhile(() -> !drained.isDone(), System.nanoTime() + command.grace(true).toNanos());
+      stop("maintenance", true);
+    }
+    nextStart = System.nanoTime();
+    halts.removeAll(asked);
+    asked.forEach(halt -> halt.complete(new StepWarnings(stopWarnings)));
   }
 
   /**
@@ -275,6 +312,7 @@ public final class Supervisor implements AutoCloseable {
 
   private boolean mayStart(View view) {
     return granted != null
+        && upstream.hold().permits()
         && (view.serving() || (view.role() == WriterRole.WRITER && view.readable()))
         && System.nanoTime() - nextStart >= 0;
   }

@@ -6,7 +6,10 @@ import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.StoreConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.snapshot.SnapshotSaver;
+import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SaveSnapshotReply;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.raft.Failures;
@@ -15,11 +18,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,12 +40,24 @@ final class Archivist {
   private final StoreConfig config;
   private final Archive archive;
   private final SnapshotSaver saver;
+  private final ClusterFormat format;
+  private final StoreOwner owner;
 
-  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver) {
+  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver, ClusterFormat format) {
+    this.format = format;
+    this.owner = new StoreOwner(config, parts.book());
     this.parts = parts;
     this.config = config;
     this.archive = config.archive();
     this.saver = saver;
+  }
+
+  Stream<String> warnings() {
+    return owner.warnings();
+  }
+
+  private boolean isCurrent() {
+    return format.allows(WireFeature.STORE_CHUNKS);
   }
 
   /** Stores a snapshot now, on the saver's thread. */
@@ -55,12 +72,14 @@ final class Archivist {
         request,
         (snapshot, task) -> {
           long size = Files.size(snapshot.path());
+          owner.claim(history);
           StoredFile saved =
               archive.save(
                   snapshot.path(),
                   snapshot.facts().getPositionIndex(),
                   history,
                   parts.config().replication().excluded(),
+                  isCurrent(),
                   done -> task.step("storing the snapshot", () -> done, () -> size));
           return SaveSnapshotReply.newBuilder().setFile(saved.name()).setBytes(size);
         });
@@ -93,7 +112,8 @@ final class Archivist {
   /** What the store has says where to go on, so it may be emptied or exchanged. */
   void run(Duty duty) throws IOException, InterruptedException {
     String history = parts.book().history();
-    Holdings holdings = archive.holdings();
+    owner.claim(history);
+    Holdings holdings = owner.look();
     Optional<StoredFile> newest = holdings.newest(snapshot -> snapshot.history().equals(history));
     long reach = newest.map(holdings::reach).orElse(SinkBook.LOST);
     long oldest = span().oldest();
@@ -103,7 +123,10 @@ final class Archivist {
           .addKeyValue("upTo", oldest)
           .log("changes are missing in the snapshot store; a new snapshot is made");
     }
-    long shipped = reach >= oldest ? reach : Math.max(oldest, holdings.shipped(history));
+    // The first cuts of a directory would store its files a second time.
+    long first =
+        newest.isEmpty() && parts.config().replicatesDirectory() ? span().newest() : oldest;
+    long shipped = reach >= oldest ? reach : Math.max(first, holdings.shipped(history));
     Timetable schedule =
         new Timetable(
             newest
@@ -111,19 +134,12 @@ final class Archivist {
                 .map(it -> it.time().plus(config.every()))
                 .orElse(Instant.MIN),
             shipped);
+    schedule.current = newest.isPresent() && !archive.hasFormerLayout(newest.get());
     try (RetainedChanges.Place cursor = parts.after(shipped)) {
       while (!duty.isEnding() && history.equals(parts.book().history())) {
         long goal = span().newest();
-        shipped =
-            archive.ship(
-                history,
-                shipped,
-                () ->
-                    cursor.position() >= goal && cursor.isBetweenPositions()
-                        ? List.of()
-                        : cursor.next(),
-                cursor::position,
-                Files.createDirectories(Feed.directory(parts.config())).resolve("shipment"));
+        shipped = ship(history, cursor, shipped, goal, schedule.current);
+        owner.shipped(history, shipped);
         schedule.step(duty);
         if (schedule.hasBase) {
           parts.book().merge(duty.sink().toBuilder().setPosition(cursor.position()).build());
@@ -135,6 +151,38 @@ final class Archivist {
     }
   }
 
+  private long ship(
+      String history, RetainedChanges.Place cursor, long after, long goal, boolean dated)
+      throws IOException {
+    return archive.ship(
+        history,
+        after,
+        stored -> {
+          List<FeedPiece> pieces =
+              new ArrayList<>(
+                  cursor.position() >= goal && cursor.isBetweenPositions()
+                      ? List.of()
+                      : cursor.next());
+          // Without an empty piece, a restore could not tell positions without changes from changes
+          // that were not shipped. It has no time, so it never ends a restore to a point in time.
+          if (pieces.isEmpty() && cursor.position() > stored) {
+            pieces.add(FeedPiece.newBuilder().setPosition(cursor.position()).setLast(true).build());
+          }
+          int last = pieces.size() - 1;
+          if (last >= 0) {
+            cursor
+                .settings()
+                .ifPresent(
+                    text ->
+                        pieces.set(
+                            last, pieces.get(last).toBuilder().setBackupSettings(text).build()));
+          }
+          return pieces;
+        },
+        Files.createDirectories(Feed.directory(parts.config())).resolve("shipment"),
+        dated);
+  }
+
   /** When snapshots are made; changes are shipped meanwhile. Confined to the duty's thread. */
   private final class Timetable {
     private static final Duration AFTER_FAILURE = Duration.ofMinutes(1);
@@ -143,6 +191,11 @@ final class Archivist {
     private Instant due;
     private @Nullable CompletableFuture<SaveSnapshotReply> saving;
     private boolean failed;
+
+    /** Whether the newest snapshot keeps earlier releases from reading what follows it. */
+    private boolean current;
+
+    private boolean savingCurrent;
 
     /** Whether the store has a snapshot that the changes from the first position on continue. */
     private boolean hasBase;
@@ -154,7 +207,8 @@ final class Archivist {
     }
 
     void step(Duty duty) {
-      if (saving == null && Instant.now().isAfter(due)) {
+      if (saving == null && (Instant.now().isAfter(due) || (isCurrent() && !current && !failed))) {
+        savingCurrent = isCurrent();
         saving = save(SaveSnapshotRequest.getDefaultInstance()).toCompletableFuture();
       } else if (saving != null && saving.isDone()) {
         finish(saving, duty);
@@ -172,7 +226,10 @@ final class Archivist {
         if (hasBase) {
           due = Instant.now().plus(config.every());
         }
-        archive.delete(config.keep().surplus(archive.holdings(), Instant.now()));
+        current = savingCurrent;
+        if (hasBase) {
+          owner.prune(saved.join().getFile());
+        }
         failed = false;
       } catch (CompletionException | IOException e) {
         failed = true;

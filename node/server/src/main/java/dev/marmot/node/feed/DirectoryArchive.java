@@ -29,7 +29,8 @@ public final class DirectoryArchive implements AutoCloseable {
       TurnDealer dealer) {
     this.cuts = new CutSource(config, dealer.book(), replica);
     this.saver = new SnapshotSaver(config.self().toString(), backups, work);
-    this.archivist = config.feed().store().map(store -> new Archivist(cuts, store, saver));
+    this.archivist =
+        config.feed().store().map(store -> new Archivist(cuts, store, saver, dealer.format()));
     this.duties =
         new Duties(
             cuts,
@@ -62,9 +63,11 @@ public final class DirectoryArchive implements AutoCloseable {
   }
 
   public Stream<String> warnings() {
-    return status().getSinksList().stream()
-        .filter(store -> !store.getError().isEmpty())
-        .map(store -> "the snapshot store is not receiving changes; see marmot feed status");
+    return Stream.concat(
+        archivist.stream().flatMap(Archivist::warnings),
+        status().getSinksList().stream()
+            .filter(store -> !store.getError().isEmpty())
+            .map(store -> "the snapshot store is not receiving changes; see marmot feed status"));
   }
 
   @Override

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.feed.SpoolSpan;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** One consumer's place in the feed. Confined to one thread. */
 final class FeedCursor implements RetainedChanges.Place {
@@ -101,6 +102,11 @@ final class FeedCursor implements RetainedChanges.Place {
   @Override
   public boolean isBetweenPositions() {
     return reader.isBetweenPositions();
+  }
+
+  @Override
+  public Optional<String> settings() {
+    return Optional.of(reader.settings().text());
   }
 
   /** Up to where everything was told. */

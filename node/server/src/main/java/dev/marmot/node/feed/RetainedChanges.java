@@ -36,6 +36,11 @@ interface RetainedChanges {
 
     boolean isBetweenPositions();
 
+    /** The present policy and settings of a database, for a restore. */
+    default Optional<String> settings() {
+      return Optional.empty();
+    }
+
     @Override
     void close();
   }

@@ -41,6 +41,7 @@ final class SinkBook {
   private final Object saving = new Object();
   private SinkStates saved;
   private String history = "";
+  private String continues = "";
 
   SinkBook(Path file, String cluster) throws IOException {
     this.file = file;
@@ -57,6 +58,7 @@ final class SinkBook {
     if (saved.getCluster().equals(cluster)) {
       merge(saved);
     } else { // it was recovered by force: sinks may have seen what is lost now
+      continues = saved.getHistory().isEmpty() ? saved.getContinues() : saved.getHistory();
       saved.getSinksList().forEach(sink -> merge(sink.toBuilder().setPosition(LOST).build()));
     }
   }
@@ -82,6 +84,7 @@ final class SinkBook {
         && (history.isEmpty() || other.getHistory().compareTo(history) < 0)) {
       history = other.getHistory();
     }
+    continues = continues.isEmpty() ? other.getContinues() : continues;
     other.getSinksList().forEach(this::merge);
   }
 
@@ -105,6 +108,7 @@ final class SinkBook {
     return SinkStates.newBuilder()
         .setCluster(cluster)
         .setHistory(history)
+        .setContinues(continues)
         .addAllSinks(sinks.values())
         .build();
   }

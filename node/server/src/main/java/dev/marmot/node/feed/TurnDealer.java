@@ -1,6 +1,8 @@
 package dev.marmot.node.feed;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.proto.v1.SinkStates;
 import dev.marmot.proto.v1.SinkTurn;
 import dev.marmot.proto.v1.TurnsReply;
 import dev.marmot.proto.v1.TurnsRequest;
@@ -8,7 +10,10 @@ import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.raft.file.DurableFile;
+import dev.marmot.sqlite.db.PrivateFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,16 +27,31 @@ public final class TurnDealer {
   private final NodeId self;
   private final CompletableFuture<RaftNode> raft;
   private final SinkBook book;
+  private final ClusterFormat format;
   private final Turns turns = new Turns();
 
   /**
    * @param cluster its id
    */
-  public TurnDealer(NodeConfig config, String cluster, CompletableFuture<RaftNode> raft)
+  public TurnDealer(
+      NodeConfig config, String cluster, CompletableFuture<RaftNode> raft, ClusterFormat format)
       throws IOException {
+    this.format = format;
     this.self = config.self();
     this.raft = raft;
     this.book = new SinkBook(Feed.directory(config).resolve("sinks"), cluster);
+  }
+
+  /** Records, before the first start of a cluster, the history from which it is restored. */
+  public static void continueHistory(NodeConfig config, String history) throws IOException {
+    PrivateFiles.directory(config.raft().directory());
+    DurableFile.write(
+        Files.createDirectories(Feed.directory(config)).resolve("sinks"),
+        SinkStates.newBuilder().setContinues(history).build().toByteArray());
+  }
+
+  ClusterFormat format() {
+    return format;
   }
 
   SinkBook book() {

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.store.Placeholder;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -23,6 +24,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * This node's own directory under raft-path: its identity, its epoch counter, its raft logs. Locked
@@ -272,5 +274,26 @@ public final class NodeDirectory implements AutoCloseable {
   /** Where Marmot's tables are while the database has none of the application's. */
   public static Placeholder placeholder(Path directory, Path database) {
     return new Placeholder(database, directory.resolve("placeholder.db"));
+  }
+
+  /** The process that has a directory open, as far as Linux shows it to this one. */
+  public static Optional<ProcessHandle> user(Path path) throws IOException {
+    Path lock = path.resolve("lock").toRealPath();
+    return ProcessHandle.allProcesses()
+        .filter(
+            process -> {
+              File[] open = new File("/proc/" + process.pid() + "/fd").listFiles();
+              return open != null
+                  && Stream.of(open).anyMatch(descriptor -> leadsTo(descriptor.toPath(), lock));
+            })
+        .findAny();
+  }
+
+  private static boolean leadsTo(Path link, Path file) {
+    try {
+      return Files.readSymbolicLink(link).equals(file) && Files.isSameFile(link, file);
+    } catch (IOException e) {
+      return false; // it has just been closed
+    }
   }
 }

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -61,6 +62,13 @@ public final class Applicant {
   /** Returns the address of this machine that reaches the cluster. */
   public InetAddress localAddress() {
     return offer.from();
+  }
+
+  /** The size of the cluster's data; empty if its release does not say. */
+  public Optional<Long> dataBytes() {
+    return Optional.of(offer.reply())
+        .filter(EnrollReply::hasDataBytes)
+        .map(EnrollReply::getDataBytes);
   }
 
   public Map<String, String> settings() {

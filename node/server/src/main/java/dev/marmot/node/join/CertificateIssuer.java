@@ -24,6 +24,7 @@ import java.security.spec.X509EncodedKeySpec;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,13 +42,16 @@ final class CertificateIssuer {
   private final Map<String, String> options;
   private final Supplier<RegistryQuorum> cluster;
   private final Predicate<NodeId> removed;
+  private final Supplier<OptionalLong> dataBytes;
   private final Guesses guesses = new Guesses(System::nanoTime);
 
   CertificateIssuer(
       StateDirectory state,
       Map<String, String> options,
       Supplier<RegistryQuorum> cluster,
-      Predicate<NodeId> removed) {
+      Predicate<NodeId> removed,
+      Supplier<OptionalLong> dataBytes) {
+    this.dataBytes = dataBytes;
     this.state = state;
     this.options = options;
     this.cluster = cluster;
@@ -109,6 +113,7 @@ final class CertificateIssuer {
             .putAllSettings(ClusterOptions.inherited(options, request.getWitness()))
             .addAllRequired(ClusterOptions.required(options));
     if (request.getPublicKey().isEmpty()) {
+      dataBytes.get().ifPresent(reply::setDataBytes);
       return reply.build();
     }
     RaftNode raft = quorum.raft();

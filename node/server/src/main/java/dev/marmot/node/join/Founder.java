@@ -63,4 +63,17 @@ public final class Founder {
                 first.get().getId(),
                 Instant.ofEpochMilli(first.get().getExpiresMillis())));
   }
+
+  /**
+   * After a forced recovery: ends all tokens, frees the ids of the lost nodes, and returns a new
+   * token.
+   */
+  public static JoinToken beginAgain(StateDirectory state)
+      throws IOException, GeneralSecurityException {
+    JoinToken token =
+        JoinToken.create(state.authority(), Instant.now().plus(TokenCalls.DEFAULT_TTL));
+    Files.deleteIfExists(state.registry());
+    new JoinRegistry(state.registry()).add(token);
+    return token;
+  }
 }

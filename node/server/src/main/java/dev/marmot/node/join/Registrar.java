@@ -20,8 +20,11 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,7 @@ public final class Registrar implements AutoCloseable {
   private final Optional<StateDirectory> state;
   private final ScheduledExecutorService thread;
   private volatile @Nullable RegistryQuorum quorum;
+  private volatile Supplier<OptionalLong> dataBytes = OptionalLong::empty;
 
   // Confined to the thread.
   private List<?> exchanged = List.of();
@@ -60,7 +64,8 @@ public final class Registrar implements AutoCloseable {
     JoinRegistry registry = new JoinRegistry(directory.registry());
     Trust trust = options.trust();
     CertificateIssuer issuer =
-        new CertificateIssuer(directory, config.options(), this::quorum, trust.removed());
+        new CertificateIssuer(
+            directory, config.options(), this::quorum, trust.removed(), () -> dataBytes.get());
     RaftNode raft =
         opener.apply(
             options
@@ -95,8 +100,13 @@ public final class Registrar implements AutoCloseable {
     }
   }
 
-  /** Adds the calls about tokens to the control API. */
-  public void addTo(CallHandlers handlers) {
+  /**
+   * Adds the calls about tokens to the control API.
+   *
+   * @param data the bytes of the application's data, which a new server compares with its own
+   */
+  public void addTo(CallHandlers handlers, LongSupplier data) {
+    dataBytes = () -> OptionalLong.of(data.getAsLong());
     handlers
         .atOnce(ControlGrpc.getCreateTokenMethod(), request -> tokens().create(request))
         .atOnce(ControlGrpc.getTokensMethod(), request -> tokens().list())

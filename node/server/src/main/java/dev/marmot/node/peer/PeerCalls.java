@@ -128,7 +128,8 @@ public final class PeerCalls {
   }
 
   /** Answers when another node's file stands at a position. */
-  static CompletableFuture<Long> await(RaftNode raft, NodeId to, long position, Duration timeout) {
+  public static CompletableFuture<Long> await(
+      RaftNode raft, NodeId to, long position, Duration timeout) {
     return AWAIT
         .call(raft.to(to), AwaitPositionRequest.newBuilder().setPosition(position).build(), timeout)
         .thenApply(AwaitPositionReply::getPosition);

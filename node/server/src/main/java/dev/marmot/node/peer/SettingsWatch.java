@@ -10,12 +10,14 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.settings.SharedOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,6 +38,7 @@ public final class SettingsWatch implements AutoCloseable {
 
   private final Supplier<SharedOptions> own;
   private final Supplier<Optional<ClusterSettings>> cluster;
+  private final Supplier<MergePolicy> policy;
   private final ClusterFormat format;
   private final PeerRounds rounds;
 
@@ -43,7 +46,9 @@ public final class SettingsWatch implements AutoCloseable {
       NodeId self,
       Supplier<SharedOptions> own,
       Supplier<Optional<ClusterSettings>> cluster,
+      Supplier<MergePolicy> policy,
       ClusterFormat format) {
+    this.policy = policy;
     this.own = own;
     this.cluster = cluster;
     this.format = format;
@@ -67,6 +72,7 @@ public final class SettingsWatch implements AutoCloseable {
   }
 
   private void round(RaftNode raft, List<Member> others, Consumer<Fence> propose) {
+    orderRestoredPolicy(propose);
     Optional<ClusterSettings> present = cluster.get();
     SharedOptions mine = own.get();
     if (!format.allows(WireFeature.SETTINGS)
@@ -90,6 +96,20 @@ public final class SettingsWatch implements AutoCloseable {
                       .log("settings not compared"); // the next round does
                   return null;
                 });
+  }
+
+  /** Another founder may have the same rows without the backup's policy. */
+  private void orderRestoredPolicy(Consumer<Fence> propose) {
+    MergePolicy first = policy.get();
+    if (first.version() == 0
+        && !Set.of(MergePolicy.MERGE, MergePolicy.OVERWRITE).contains(first)
+        && format.allows(WireFeature.DISTINCT_ROWS)) {
+      propose.accept(
+          Fence.newBuilder()
+              .setId(UUID.randomUUID().toString())
+              .setPolicy(first.changed(List.of(), List.of()).text())
+              .build());
+    }
   }
 
   /** Each founder begins with its own options, so the order log has to decide unusual ones. */

@@ -109,8 +109,9 @@ public final class HttpProxy implements AutoCloseable {
           e);
     }
     access.watch(() -> proxy.loop.run(proxy.router::viewChanged));
-    access.beforeRelease(
+    upstream.drainBy(
         () -> CompletableFuture.anyOf(proxy.loop.submit(proxy.application::drain), proxy.closed));
+    access.beforeRelease(upstream::drain);
     log.atInfo()
         .addKeyValue("address", new Address(bind.host(), proxy.port()))
         .addKeyValue("application", config.application())

@@ -146,7 +146,7 @@ final class LocalApplication {
     if (!view.serving() && (exchange.needsWriter() || !view.readable())) {
       return Future.failedFuture(ProxyFault.retryable("no node accepts this request now", null));
     }
-    if (upstream.state() != Upstream.State.OPEN) {
+    if (upstream.state() != Upstream.State.OPEN || !upstream.hold().permits()) {
       return Future.failedFuture(ProxyFault.retryable(NOT_LISTENING, null));
     }
     upstream.waiting();
@@ -160,6 +160,10 @@ final class LocalApplication {
                 .setMethod(HttpMethod.valueOf(head.getMethod()))
                 .setURI(head.getTarget()))
         .recover(failure -> Future.failedFuture(ProxyFault.retryable(NOT_LISTENING, failure)));
+  }
+
+  boolean isInMaintenance() {
+    return upstream.hold().refuses();
   }
 
   boolean isHandingOver() {

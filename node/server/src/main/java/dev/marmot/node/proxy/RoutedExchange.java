@@ -50,6 +50,11 @@ final class RoutedExchange implements Exchange {
       opened.fail(ProxyFault.refused(ProxyFault.UNAVAILABLE, "the request was cancelled"));
       return;
     }
+    if (router.isInMaintenance()) {
+      opened.fail(
+          ProxyFault.refused(ProxyFault.UNAVAILABLE, "the application is stopped for maintenance"));
+      return;
+    }
     Exchange chosen = router.choose(first.getRequest(), preferPrimary).orElse(null);
     current = chosen;
     if (chosen == null) {

@@ -73,6 +73,10 @@ final class Router {
             });
   }
 
+  boolean isInMaintenance() {
+    return application.isInMaintenance();
+  }
+
   int held() {
     return held.size();
   }

@@ -4,6 +4,8 @@ import dev.marmot.node.config.Address;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * What the proxy and the supervisor tell each other about this node's application. Times are those
@@ -13,6 +15,8 @@ public final class Upstream {
   private final Optional<Address> address;
   private final Optional<Path> spool;
   private volatile State state = State.OPEN;
+  private volatile Hold hold = Hold.NONE;
+  private volatile Supplier<CompletableFuture<?>> drain = CompletableFuture::allOf;
   private OptionalLong stalledSince = OptionalLong.empty();
   private OptionalLong lastProgress = OptionalLong.empty();
 
@@ -23,6 +27,21 @@ public final class Upstream {
     STOPPING,
     /** It does not run, so whatever listens at its address is another program. */
     CLOSED
+  }
+
+  /** What keeps the application from its data although this node could serve. Thread-safe. */
+  public interface Hold {
+    Hold NONE = new Hold() {};
+
+    /** Whether the cluster refuses all requests. */
+    default boolean refuses() {
+      return false;
+    }
+
+    /** Whether this node's application may start, and get requests. */
+    default boolean permits() {
+      return true;
+    }
   }
 
   /**
@@ -38,6 +57,24 @@ public final class Upstream {
   public Upstream(Optional<Address> address, Optional<Path> spool) {
     this.address = address;
     this.spool = spool;
+  }
+
+  public Hold hold() {
+    return hold;
+  }
+
+  /** Call before this node can serve. */
+  public void hold(Hold source) {
+    hold = source;
+  }
+
+  /** Completes when the requests in flight have ended, or were aborted after a few seconds. */
+  public CompletableFuture<?> drain() {
+    return drain.get();
+  }
+
+  void drainBy(Supplier<CompletableFuture<?>> proxy) {
+    drain = proxy;
   }
 
   Optional<Path> spool() {

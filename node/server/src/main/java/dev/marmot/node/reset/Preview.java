@@ -2,21 +2,16 @@ package dev.marmot.node.reset;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.proto.v1.DifferingRows;
 import dev.marmot.proto.v1.ResetReply;
 import dev.marmot.raft.file.FileTrees;
-import dev.marmot.sqlite.backup.RestorePlan;
-import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Compares what is in the place of this node's file with a snapshot of another node. Confined to
@@ -28,7 +23,7 @@ import java.util.Map;
 public final class Preview {
   private final Path database;
   private final Path scratch;
-  private final StoreOptions options;
+  private final CopyComparison comparison;
   private final Fetch fetch;
 
   /** Brings a snapshot of any other node into a directory. */
@@ -44,7 +39,7 @@ public final class Preview {
   public Preview(Path database, Path scratch, StoreOptions options, Fetch fetch) {
     this.database = database;
     this.scratch = scratch;
-    this.options = options;
+    this.comparison = new CopyComparison(options);
     this.fetch = fetch;
   }
 
@@ -59,11 +54,9 @@ public final class Preview {
         for (String suffix : List.of("", "-wal")) {
           copy(beside(database, suffix), beside(copy, suffix));
         }
-        if (!toFile) {
-          return compare(copy, cluster);
-        }
-        open(copy).close(); // merges the write-ahead log, and adds Marmot's tables
-        return compare(cluster.path(), SqliteSnapshot.ofCopy(copy));
+        return toFile
+            ? comparison.compare(cluster.path(), comparison.prepare(copy))
+            : comparison.compare(copy, cluster);
       } finally {
         delete();
       }
@@ -73,28 +66,6 @@ public final class Preview {
       Thread.currentThread().interrupt();
       throw new ControlException(Kind.UNAVAILABLE, "cannot compare: this node is stopping", e);
     }
-  }
-
-  private ResetReply compare(Path loser, SqliteSnapshot winner) {
-    Map<String, Long> rows;
-    try (SqliteReplicaStore store = open(loser)) {
-      rows = store.restore(winner, true);
-    }
-    ResetReply.Builder reply = ResetReply.newBuilder();
-    if (options.schema().isPresent()) { // otherwise each node keeps its own schema
-      RestorePlan plan = SchemaRestore.plan(loser, winner, options.excluded());
-      reply.addAllSchemaChanges(plan.changes());
-      rows = plan.rows(rows);
-    }
-    rows.forEach(
-        (table, count) ->
-            reply.addTables(DifferingRows.newBuilder().setTable(table).setRows(count)));
-    return reply.build();
-  }
-
-  private SqliteReplicaStore open(Path file) {
-    return SqliteReplicaStore.open(
-        file, StoreOptions.defaults(options.name() + "-preview").withExcluded(options.excluded()));
   }
 
   private static Path beside(Path file, String suffix) {

@@ -6,10 +6,12 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -39,8 +41,9 @@ final class FileOptions {
   }
 
   /** Those of a new cluster. */
-  static ClusterSettings firstSettings(NodeConfig config) {
-    return new ClusterSettings(0, founders(config), config.shared());
+  static ClusterSettings firstSettings(NodeConfig config, BackupSettings restored) {
+    SharedOptions defaults = SharedOptions.of(restored.options());
+    return new ClusterSettings(0, founders(config), config.shared(defaults), defaults);
   }
 
   private static Set<Integer> founders(NodeConfig config) {

@@ -1,5 +1,7 @@
 package dev.marmot.node.start;
 
+import dev.marmot.directory.RestoreTarget;
+import dev.marmot.directory.StoppedDirectory;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.KeptDefaults;
 import dev.marmot.node.identity.Identities;
@@ -16,6 +18,7 @@ import dev.marmot.raft.ratis.disk.ForcedCluster.Survived;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseLock;
 import dev.marmot.sqlite.db.Ownership;
+import dev.marmot.sqlite.db.SqliteVersion;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import dev.marmot.sqlite.store.StoppedReplica;
 import java.io.IOException;
@@ -38,7 +41,7 @@ import java.util.UUID;
 public final class ForcedRecovery implements AutoCloseable {
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
   private final Path database;
-  private final StoppedReplica file;
+  private final SurvivingData data;
   private final NodeDirectory directory;
   private final NodeIdentity identity;
   private final ForcedCluster logs;
@@ -46,13 +49,8 @@ public final class ForcedRecovery implements AutoCloseable {
   private ForcedRecovery(Path path, Path database, boolean readOnly) throws IOException {
     this.database = database;
     try {
-      Ownership.check(database);
-      part(readOnly ? DatabaseLock.share(database) : DatabaseLock.take(database, "marmot recover"));
-      if (KeptDefaults.isFormatOne(path)) { // also after an interrupted migration
-        throw new IOException("cannot recover from " + path + ": " + StoppedReplica.FORMAT_ONE);
-      }
-      Optional<StoppedReplica> found =
-          StoppedReplica.read(NodeDirectory.placeholder(path, database).holder());
+      boolean files = NodeDirectory.readOnly(path).identity().orElseThrow().getDirectory();
+      Optional<StoppedReplica> found = files ? Optional.empty() : lockAndRead(path, readOnly);
       this.directory = part(readOnly ? NodeDirectory.readOnly(path) : NodeDirectory.open(path));
       this.identity = before(directory);
       Path raft = directory.raftLogs();
@@ -61,11 +59,21 @@ public final class ForcedRecovery implements AutoCloseable {
               readOnly
                   ? ForcedCluster.readOnly(raft, identity.getCluster(), directory.recovering())
                   : ForcedCluster.open(raft, identity.getCluster(), directory.recovering()));
-      this.file = check(found);
+      SqliteVersion.check(); // loads the library as the rest of Marmot does
+      this.data = files ? new SurvivingData.Directory(new StoppedDirectory(path)) : check(found);
     } catch (IOException | RuntimeException e) {
       close();
       throw e;
     }
+  }
+
+  private Optional<StoppedReplica> lockAndRead(Path path, boolean readOnly) throws IOException {
+    Ownership.check(database);
+    part(readOnly ? DatabaseLock.share(database) : DatabaseLock.take(database, "marmot recover"));
+    if (KeptDefaults.isFormatOne(path)) { // also after an interrupted migration
+      throw new IOException("cannot recover from " + path + ": " + StoppedReplica.FORMAT_ONE);
+    }
+    return StoppedReplica.read(NodeDirectory.placeholder(path, database).holder());
   }
 
   /**
@@ -76,6 +84,7 @@ public final class ForcedRecovery implements AutoCloseable {
    * @param pending changes in the file that the order log does not have
    * @param kept last index of the order log that can be kept
    * @param givenUp change sets behind that, whose rows only the lost nodes had
+   * @param incomplete some files of a directory that this node was still copying
    */
   public record Findings(
       NodeId self,
@@ -85,7 +94,8 @@ public final class ForcedRecovery implements AutoCloseable {
       long position,
       long pending,
       long kept,
-      int givenUp) {
+      int givenUp,
+      List<String> incomplete) {
     public Findings {
       formerMembers = List.copyOf(formerMembers);
       logs = List.copyOf(logs);
@@ -104,12 +114,15 @@ public final class ForcedRecovery implements AutoCloseable {
           "cannot recover from %s: there is no node; give the raft-path of the survivor"
               .formatted(directory));
     }
-    if (NodeDirectory.readOnly(directory).identity().orElseThrow().getWitness()) {
+    NodeIdentity identity = NodeDirectory.readOnly(directory).identity().orElseThrow();
+    if (identity.getWitness()) {
       throw new IOException(
           "cannot recover from %s: it belongs to a witness, which has no rows; start it with a surviving server, or recover on that server"
               .formatted(directory));
     }
-    if (!Files.isRegularFile(database)) {
+    if (identity.getDirectory()
+        ? RestoreTarget.isEmpty(database)
+        : !Files.isRegularFile(database)) {
       throw new IOException(
           "cannot recover from %s: the file %s is lost, and the raft logs hold only the newest"
                   .formatted(directory, database)
@@ -144,7 +157,7 @@ public final class ForcedRecovery implements AutoCloseable {
     return stored.toBuilder().setCluster(cluster).clearFormer().addAllFormer(former).build();
   }
 
-  private StoppedReplica check(Optional<StoppedReplica> found) throws IOException {
+  private SurvivingData check(Optional<StoppedReplica> found) throws IOException {
     String cannot = "cannot recover node %d: ".formatted(identity.getNodeId());
     List<String> clusters = new ArrayList<>(identity.getFormerList());
     clusters.add(identity.getCluster());
@@ -157,49 +170,46 @@ public final class ForcedRecovery implements AutoCloseable {
               + "%s is not the file that directory %s belongs to; put the right one back"
                   .formatted(database, directory.path()));
     }
-    long begin = -1;
-    for (Survived log : logs.survived()) {
-      begin = Math.max(begin, log.floor().position());
-    }
-    long position = found.get().state().position();
-    if (found.get().mustInstall() || position < begin) {
-      throw new IOException(
-          cannot
-              + "%s is at position %d and waits for a snapshot of position %d or later, which"
-                  .formatted(database, position, begin)
-              + " only a lost node could give; recover on another survivor, or restore a backup");
-    }
-    return found.get();
+    StoreOptions options =
+        StoreOptions.defaults("n" + identity.getNodeId()).withStaging(directory.snapshots());
+    return new SurvivingData.Database(
+        found.get(),
+        new Completeness(found.get().state()),
+        () ->
+            SqliteReplicaStore.open(
+                NodeDirectory.placeholder(directory.path(), database).holder(), options));
   }
 
   private Findings look() throws IOException {
-    Completeness complete = new Completeness(file.state());
     List<Survived> survived = logs.survived();
+    long begin = survived.stream().mapToLong(log -> log.floor().position()).max().orElse(-1);
+    if (data.isUnusable() || data.position() < begin) {
+      throw new IOException(
+          "cannot recover node %d: %s is at position %d and waits for a snapshot of position %d or later, which only a lost node could give; recover on another survivor, or restore a backup"
+              .formatted(identity.getNodeId(), database, data.position(), begin));
+    }
     for (Survived log : survived) {
       if (!log.log().isOrderLog()) {
-        logs.read(log.log(), complete::entry);
+        logs.read(log.log(), data);
       }
     }
-    logs.read(LogId.ORDER, complete::entry);
-    long end = survived.get(0).last();
+    logs.read(LogId.ORDER, data);
+    SurvivingData.Extent extent = data.extent();
     return new Findings(
         new NodeId(identity.getNodeId()),
         identity.getClusterName() + " " + identity.getCluster(),
         logs.members(),
         survived,
-        file.state().position(),
-        file.pending(),
-        complete.incomplete() ? complete.last() : end,
-        complete.lost());
+        data.position(),
+        extent.pending(),
+        extent.lastWhole().orElse(survived.get(0).last()),
+        extent.givenUp(),
+        extent.incomplete());
   }
 
   private String found(Findings findings) throws IOException {
     Member self = self(findings);
     checkAlone(findings);
-    StoreOptions options =
-        StoreOptions.defaults("n" + identity.getNodeId()).withStaging(directory.snapshots());
-    Path holder = NodeDirectory.placeholder(directory.path(), database).holder();
-    SqliteReplicaStore store = part(SqliteReplicaStore.open(holder, options));
     String cluster = directory.recovering().orElseGet(() -> UUID.randomUUID().toString());
     directory.recovering(Optional.of(cluster));
     logs.found(cluster, self, findings.kept());
@@ -211,8 +221,7 @@ public final class ForcedRecovery implements AutoCloseable {
             .build();
     directory.identity(Identities.alone(identity, cluster, member));
     directory.recovering(Optional.empty());
-    store.meta("cluster", cluster);
-    store.sync();
+    data.rename(cluster);
     return cluster;
   }
 
@@ -225,6 +234,21 @@ public final class ForcedRecovery implements AutoCloseable {
                 new IOException(
                     "cannot recover %s: it is not a member of its cluster"
                         .formatted(findings.self())));
+  }
+
+  /**
+   * Fails if a node of the same cluster answers at one of these addresses. This one may be running.
+   */
+  public static void checkAlone(NodeId self, Path directory, List<Address> servers)
+      throws IOException {
+    String cluster = NodeDirectory.readOnly(directory).identity().orElseThrow().getCluster();
+    for (Address server : servers) {
+      if (new Introduction(self, Trust.NONE).answers(server, cluster)) {
+        throw new IOException(
+            "cannot recover %s: the node at %s is running; a cluster with a running majority needs no recovery; otherwise stop it, and recover on the node with the highest position"
+                .formatted(self, server));
+      }
+    }
   }
 
   private void checkAlone(Findings findings) throws IOException {

@@ -7,6 +7,7 @@ import dev.marmot.node.archive.Retrieval;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.discovery.RollCall;
+import dev.marmot.node.feed.TurnDealer;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.proto.v1.RollReply;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -36,18 +38,29 @@ public record FromStore(NodeConfig config, Consumer<String> progress) {
             : !Files.exists(config.database()))
         && !NodeDirectory.hasIdentity(config.raft().directory())) {
       Retrieval retrieval = new Retrieval(archive.get(), progress);
-      if (retrieval.holdsDirectory(RestorePoint.NEWEST) != config.replicatesDirectory()) {
+      RestorePoint point = point(config.options());
+      if (retrieval.holdsDirectory(point) != config.replicatesDirectory()) {
         throw new IOException(
             "cannot restore from %s: its cluster ran with --%s; give this node that option too"
                 .formatted(archive.get().store(), Identities.mode(!config.replicatesDirectory())));
       }
-      Retrieval.Restored done = retrieval.restore(RestorePoint.NEWEST, config.database());
+      TurnDealer.continueHistory(config, retrieval.base(point).history());
+      Retrieval.Restored done = retrieval.restore(point, config.database());
       log.atInfo()
           .addKeyValue("history", done.snapshot().history())
           .addKeyValue("position", done.position())
           .addKeyValue("time", done.time())
           .log("database restored");
     }
+  }
+
+  /** What a node with these options restores. */
+  public static RestorePoint point(Map<String, String> options) {
+    return Optional.ofNullable(options.get("restore-history"))
+        .map(String::strip)
+        .filter(name -> !name.isEmpty())
+        .map(RestorePoint.NEWEST::in)
+        .orElse(RestorePoint.NEWEST);
   }
 
   /**

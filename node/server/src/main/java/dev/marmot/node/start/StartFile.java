@@ -6,10 +6,10 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
+import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.keys.KeyPolicy;
-import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.Placeholder;
@@ -74,8 +74,13 @@ final class StartFile implements AutoCloseable {
       KeyPolicy.setForAll(holder);
     }
     if (!known && !newcomer && !adopts) {
-      MergePolicy.MERGE.saveAsFirst(holder);
-      FileOptions.firstSettings(config).saveAsFirst(holder);
+      BackupSettings restored = BackupSettings.of(holder);
+      restored.policy().saveAsFirst(holder);
+      FileOptions.firstSettings(config, restored).saveAsFirst(holder);
+      if (restored.options().containsKey("writers") && !config.options().containsKey("writers")) {
+        log.warn(
+            "the backup's cluster had one primary, and in this one all nodes write; `marmot writers primary` changes that");
+      }
     }
     SqliteReplicaStore store =
         SqliteReplicaStore.open(placeholder, holder, options, newcomer ? () -> {} : content::begin);

@@ -26,6 +26,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a store keeps, and how an upload goes on. */
 final class ArchiveTest {
@@ -97,6 +99,7 @@ final class ArchiveTest {
                   snapshot.state().position(),
                   "h",
                   TablePatterns.NONE,
+                  false,
                   done -> {});
       assertThat(attempts).containsExactly("PARTS 1", "PARTS 2", "PARTS 2", "SNAPSHOTS 2");
       Archive archive = new Archive(real, Packing.PLAIN);
@@ -112,5 +115,53 @@ final class ArchiveTest {
               () -> new Retrieval(archive, words -> {}).fetch("h", directory.resolve("half.db")))
           .hasMessageContaining("missing or damaged");
     }
+  }
+
+  /** History a began at second 1, and b at second 10. */
+  @ParameterizedTest
+  @CsvSource({"a, 9, b", "a, 11, a b", "'', 9, a b", "*, 9, b", "*, 11, a b"})
+  void newHistory_displacesOnlyASilentOneThatItContinues(
+      String continues, int lastOfA, String meant) {
+    Instant first = Instant.ofEpochSecond(1);
+    Instant second = Instant.ofEpochSecond(10);
+    Holdings holdings =
+        Holdings.of(
+                Map.of(
+                    new StoredFile("a", Sort.SNAPSHOTS, 0, 1, first, ".json").name(),
+                    1L,
+                    new StoredFile("b", Sort.SNAPSHOTS, 0, 1, second, ".json").name(),
+                    1L))
+            .with(
+                Map.of(
+                    "a",
+                    new StoreHead(first, Instant.ofEpochSecond(lastOfA), 0, ""),
+                    "b",
+                    new StoreHead(second, second, 0, continues)));
+    assertThat(String.join(" ", RestorePoint.NEWEST.histories(holdings))).isEqualTo(meant);
+    assertThat(
+            new RestorePoint(Optional.empty(), Optional.of(first), Optional.empty())
+                .histories(holdings))
+        .containsExactly("a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/~/a/b, a/b/f", "/~, ./f", "/%7E/a/, a/f", "/a, /a/f", "'', f"})
+  void sftpPath_canBeBelowTheHomeDirectory(String path, String file) {
+    assertThat(RcloneRemote.of("sftp://ann@host" + path).file("f")).isEqualTo(":sftp:" + file);
+  }
+
+  @Test
+  void credentialsOfTheStore_replaceAllOfTheApplications() {
+    Map<String, String> variables =
+        new HashMap<>(
+            Map.of(
+                "AWS_ACCESS_KEY_ID",
+                "app",
+                "AWS_SESSION_TOKEN",
+                "app",
+                "MARMOT_STORE_AWS_ACCESS_KEY_ID",
+                "store"));
+    RcloneStore.preferOwnVariables(variables);
+    assertThat(variables).containsEntry("AWS_ACCESS_KEY_ID", "store").doesNotContainValue("app");
   }
 }

@@ -1,0 +1,257 @@
+package dev.marmot.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.marmot.node.Node;
+import dev.marmot.node.RunningNode;
+import dev.marmot.node.config.Address;
+import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.config.NodeConfig.PaneConfig;
+import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.control.PaneServer;
+import dev.marmot.sqlite.content.DatabaseDigest;
+import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.schema.SchemaReader;
+import dev.marmot.sqlite.settings.ClusterSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Restores into two running nodes with {@code --db-path}, in this process. */
+class RestoreCommandTest {
+  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final String SCHEMA =
+      """
+      CREATE TABLE author(id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE, posts INT NOT NULL DEFAULT 0);
+      CREATE TABLE post(id INTEGER PRIMARY KEY, author NOT NULL REFERENCES author ON DELETE CASCADE, body);
+      CREATE VIRTUAL TABLE search USING fts5(body);
+      CREATE TABLE log(line);
+      CREATE TRIGGER counting AFTER INSERT ON post BEGIN UPDATE author SET posts=posts+1 WHERE id=new.author; END""";
+  private static final String FILL =
+      """
+      WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i<200) INSERT INTO author(name) SELECT 'a'||i FROM n;
+      INSERT INTO post(author, body) SELECT id, name FROM author;
+      INSERT INTO search VALUES('green tea'); INSERT INTO log VALUES(1), (1)""";
+
+  @TempDir Path directory;
+  private final List<RunningNode> nodes = new ArrayList<>();
+  private final List<PaneServer> panes = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    panes.forEach(PaneServer::close);
+    nodes.forEach(RunningNode::close);
+    panes.clear();
+    nodes.clear();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"all", "primary"})
+  void eachMistake_isRestoredAndUndone_andNoIdIsUsedAgain(String writers) throws Exception {
+    write("1", SCHEMA);
+    write("2", SCHEMA);
+    start(Map.of("writers", writers), "1", "2");
+    if (writers.equals("primary")) {
+      succeed(1, "primary move 1");
+    }
+    succeed(1, "policy add counter author.posts");
+    write("1", FILL);
+    succeed(1, "snapshot save DIR/backup");
+    String good = rows("backup");
+    Set<Long> ids = new HashSet<>();
+    for (String mistake :
+        List.of(
+            "DELETE FROM post; DELETE FROM author; DELETE FROM search; DELETE FROM log;" + FILL,
+            "UPDATE author SET name='x'||name; UPDATE author SET name='a'||(201-substr(name,3)), posts=9",
+            "DROP TABLE post; CREATE TABLE more(x); INSERT INTO search VALUES('black tea')",
+            "ALTER TABLE author RENAME name TO title; UPDATE author SET posts=5; DELETE FROM log")) {
+      write("1", "BEGIN IMMEDIATE;" + mistake + "; INSERT INTO author DEFAULT VALUES; COMMIT");
+      try (Connection file = connect("1")) {
+        long id = Statements.number(file, "SELECT max(id) FROM author");
+        assertThat(ids).as(mistake).allMatch(former -> former < id);
+        ids.add(id);
+      }
+      String bad = rows("1");
+      assertThat(marmot(2, "restore DIR/backup"))
+          .startsWith("2")
+          .contains("of table author", "--yes");
+      expect(bad, mistake);
+      assertThat(marmot(2, "restore DIR/backup --yes")).startsWith("0");
+      expect(good, mistake);
+      assertThat(marmot(1, "restore DIR/backup")).startsWith("0").contains("change nothing");
+      assertThat(marmot(1, "restore --undo --yes")).startsWith("0");
+      expect(bad, mistake);
+      assertThat(marmot(1, "restore --undo")).startsWith("0").contains("change nothing");
+      assertThat(marmot(2, "restore DIR/backup --yes")).startsWith("0");
+      expect(good, mistake);
+    }
+    write("1", "DELETE FROM search");
+    assertThat(marmot(2, "restore DIR/backup --yes")).contains("1 row of table search");
+    assertThat(marmot(1, "verify")).startsWith("0");
+    badInput_changesNothing();
+    expect(good, "bad input");
+  }
+
+  private void badInput_changesNothing() throws IOException {
+    Files.writeString(directory.resolve("text"), "no database");
+    Map.of(
+            "restore --yes",
+            "no --snapshot-store",
+            "restore DIR/2 --yes",
+            "the database itself",
+            "restore DIR/none --yes",
+            "cannot read",
+            "restore DIR/text --yes",
+            "text",
+            "restore DIR/backup --path a",
+            "needs --data-dir",
+            "restore s3://other/x",
+            "must be this node's",
+            "restore DIR/backup --undo",
+            "takes no source",
+            "aside clear DIR/backup --yes",
+            "cannot find",
+            "aside clear --all",
+            "--yes",
+            "app stop",
+            "--exec")
+        .forEach((line, why) -> assertThat(marmot(2, line)).doesNotStartWith("0").contains(why));
+    String kept = marmot(2, "aside").lines().toList().get(1).split(" ", 2)[0];
+    assertThat(marmot(2, "aside compare " + kept)).contains("rows of table author");
+    assertThat(marmot(2, "aside clear --all --yes")).contains("nothing is set aside");
+    assertThat(marmot(2, "restore --undo --yes")).contains("cannot find");
+  }
+
+  /** The rule is newer than the store's snapshot. */
+  @Test
+  void newCluster_hasThePolicyAndTheSettings_ofABackupAndOfAStore() throws Exception {
+    write("1", SCHEMA);
+    start(
+        Map.of(
+            "key-reserve",
+            "2000",
+            "snapshot-store",
+            directory + "/store",
+            "snapshot-ship-every",
+            "50ms"),
+        "1");
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                marmot(1, "feed status").contains("_snapshots")
+                    && marmot(0, "snapshot list DIR/store").contains("HISTORY"));
+    succeed(1, "policy add counter author.posts");
+    succeed(1, "snapshot save DIR/backup");
+    await()
+        .atMost(SOON)
+        .until(
+            () -> {
+              Files.deleteIfExists(directory.resolve("a"));
+              return marmot(0, "snapshot restore DIR/store DIR/a").contains("counter author.posts");
+            });
+    assertThat(marmot(0, "snapshot restore DIR/backup DIR/b"))
+        .contains("counter author.posts", "--key-reserve 2000");
+    close();
+
+    start(Map.of(), "a", "b");
+    try (Connection file = connect("a")) {
+      await().atMost(SOON).until(() -> ClusterSettings.load(file).orElseThrow().version() > 0);
+      assertThat(ClusterSettings.load(file).orElseThrow().options().keyReserve()).hasValue(2000);
+    }
+    assertThat(marmot(2, "policy")).contains("counter author.posts");
+    assertThat(marmot(2, "status")).doesNotContain("key-reserve");
+  }
+
+  private void start(Map<String, String> more, String... files) throws IOException {
+    String founders = LocalPorts.choose(files.length).bootstrap(files.length);
+    for (String file : files) {
+      Map<String, String> options = new HashMap<>(more);
+      options.putAll(
+          Map.of(
+              "node-id",
+              "" + (nodes.size() + 1),
+              "db-path",
+              directory + "/" + file,
+              "bootstrap",
+              founders,
+              "insecure",
+              "true"));
+      RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), step -> {});
+      nodes.add(node);
+      panes.add(
+          PaneServer.open(
+              "n" + nodes.size(),
+              new PaneConfig(new Address("localhost", 0), AuthKey.NONE),
+              node.control()));
+    }
+    succeed(1, "barrier");
+  }
+
+  private void expect(String rows, String mistake) throws SQLException {
+    assertThat(rows("1")).as(mistake).isEqualTo(rows);
+    succeed(1, "barrier");
+    assertThat(rows("2")).as(mistake).isEqualTo(rows);
+    assertThat(rows("1")).as(mistake).isEqualTo(rows);
+  }
+
+  private String rows(String name) throws SQLException {
+    try (Connection file = connect(name)) {
+      return new TreeMap<>(DatabaseDigest.of(file, new SchemaReader().read(file)))
+          + " "
+          + Statements.text(file, "SELECT ifnull(group_concat(body), '') FROM search('tea')")
+          + Statements.text(file, "SELECT group_concat(name) FROM pragma_table_info('author')");
+    }
+  }
+
+  private void write(String name, String sql) throws SQLException {
+    try (Connection file = connect(name);
+        Statement statement = file.createStatement()) {
+      statement.executeUpdate(sql);
+    }
+  }
+
+  private void succeed(int node, String line) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(marmot(node, line)).startsWith("0"));
+  }
+
+  /** The exit code, a blank, and all that was printed. Node 0 is for commands that ask none. */
+  private String marmot(int node, String line) {
+    StringWriter out = new StringWriter();
+    String pane = node == 0 ? "" : " --pane localhost:" + panes.get(node - 1).port();
+    return InProcess.marmot(
+            new PrintWriter(out, true),
+            List.of((line.replace("DIR", directory.toString()) + pane).split(" ", -1)))
+        + " "
+        + out;
+  }
+
+  private Connection connect(String file) throws SQLException {
+    return DriverManager.getConnection(
+        "jdbc:sqlite:" + directory.resolve(file) + "?busy_timeout=30000");
+  }
+}

@@ -1,0 +1,230 @@
+package dev.marmot.node.archive;
+
+import dev.marmot.directory.BackupFile;
+import dev.marmot.directory.BackupSequence;
+import dev.marmot.node.archive.StoredFile.Sort;
+import dev.marmot.node.units.Backoff;
+import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.zip.CRC32C;
+import javax.crypto.Mac;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores one snapshot. Its description comes last: with that it exists. Confined to one thread;
+ * used once.
+ */
+final class SnapshotUpload {
+  private static final Logger log = LoggerFactory.getLogger(SnapshotUpload.class);
+  private static final int BUFFER_BYTES = 1 << 20;
+
+  /** For so long it waits for a store that is away, and then goes on with what has failed. */
+  private static final Duration PATIENCE = Duration.ofMinutes(30);
+
+  private final Archive archive;
+  private final Path snapshot;
+  private final Path scratch;
+  private final long position;
+  private final String history;
+  private final LongConsumer progress;
+  private final Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+  private final CRC32C checksum = new CRC32C();
+  private final List<StoredChunk> chunks = new ArrayList<>();
+  private final Map<String, StoredChunk> byContent = new HashMap<>();
+  private final List<String> batch = new ArrayList<>();
+  private long batchBytes;
+  private long bytes;
+  private boolean begun;
+
+  private interface Transfer {
+    void run() throws IOException;
+  }
+
+  SnapshotUpload(
+      Archive archive, Path snapshot, long position, String history, LongConsumer progress) {
+    this.archive = archive;
+    this.snapshot = snapshot;
+    this.scratch = Path.of(snapshot + ".part");
+    this.position = position;
+    this.history = history;
+    this.progress = progress;
+  }
+
+  /** A small database stays one file, which needs no tool but zstd. */
+  StoredFile run(TablePatterns excluded, boolean current) throws IOException {
+    boolean directory = BackupFile.isBackup(snapshot);
+    boolean chunked = current && (directory || Files.size(snapshot) > Archive.PART_BYTES);
+    emptyScratch(); // a process may have been killed during its upload
+    try {
+      Optional<StoredFile> parent = chunked ? putChunks(directory) : Optional.empty();
+      StoredFile saved =
+          new StoredFile(history, Sort.SNAPSHOTS, position, chunked ? 0 : putParts(), now, ".json");
+      Path json =
+          Files.writeString(
+              PrivateFiles.create(scratch.resolve("json")),
+              new StoredSnapshot(bytes, checksum.getValue(), excluded, directory, current, chunks)
+                  .json());
+      patiently(() -> archive.store().put(saved.name(), json));
+      // A pruning deletes descriptions before it looks which chunks are needed, so one sees the
+      // other.
+      if (parent.isPresent() && archive.description(parent.get()).isEmpty()) {
+        archive.store().delete(List.of(saved.name()));
+        throw new IOException(
+            "the snapshot with which this one shares content was pruned meanwhile; try again");
+      }
+      return saved;
+    } finally {
+      FileTrees.delete(scratch);
+    }
+  }
+
+  private int putParts() throws IOException {
+    Path packed = PrivateFiles.create(scratch.resolve("part"));
+    byte[] buffer = new byte[BUFFER_BYTES];
+    int parts = 0;
+    try (InputStream in = Files.newInputStream(snapshot)) {
+      while (bytes < Files.size(snapshot)) {
+        try (OutputStream out = archive.packing().pack(packed)) {
+          for (int i = 0; i < Archive.PART_BYTES / BUFFER_BYTES; i++) {
+            int length = in.readNBytes(buffer, 0, buffer.length);
+            count(buffer, length);
+            out.write(buffer, 0, length);
+          }
+        }
+        StoredFile part =
+            new StoredFile(history, Sort.PARTS, position, ++parts, now, archive.packing().suffix());
+        patiently(() -> archive.store().put(part.name(), packed));
+      }
+    }
+    return parts;
+  }
+
+  /** Returns the snapshot whose chunks it has used again. */
+  private Optional<StoredFile> putChunks(boolean directory) throws IOException {
+    Optional<StoredFile> parent = findParent();
+    Mac namer = archive.packing().namer(history);
+    Chunker chunker =
+        new Chunker(
+            ByteBuffer.wrap(namer.doFinal()).getLong(),
+            Files.size(snapshot),
+            (chunk, length) -> {
+              namer.update(chunk, 0, length);
+              add(StoredChunk.content(namer.doFinal()), chunk, length);
+            });
+    if (directory) {
+      BackupSequence.state(snapshot).writeDelimitedTo(chunker);
+      chunker.endChunk();
+      BackupSequence.write(snapshot, chunker);
+    } else {
+      Files.copy(snapshot, chunker);
+    }
+    chunker.endChunk();
+    putBatch();
+    return parent;
+  }
+
+  /** A chunk that the store has lost is uploaded again. */
+  private Optional<StoredFile> findParent() throws IOException {
+    Holdings holdings = Holdings.of(archive.store().list());
+    Optional<StoredFile> parent = holdings.newest(it -> it.history().equals(history));
+    try {
+      if (parent.isPresent()) {
+        archive.description(parent.get()).stream()
+            .flatMap(it -> it.chunks().stream())
+            .filter(holdings.chunks()::containsKey)
+            .forEach(chunk -> byContent.put(chunk.content(), chunk));
+      }
+    } catch (IOException e) {
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("uploading all content: the last snapshot cannot be read");
+    }
+    return parent.filter(it -> !byContent.isEmpty());
+  }
+
+  private void add(String content, byte[] data, int length) throws IOException {
+    count(data, length);
+    StoredChunk chunk = byContent.get(content);
+    if (chunk == null) {
+      chunk =
+          new StoredChunk(history, content + "_" + now.toEpochMilli() + archive.packing().suffix());
+      byContent.put(content, chunk);
+      Path file = scratch.resolve(chunk.name());
+      Files.createDirectories(file.resolveSibling(""));
+      try (OutputStream out = archive.packing().pack(PrivateFiles.create(file))) {
+        out.write(data, 0, length);
+      }
+      batch.add(chunk.name());
+      batchBytes += length;
+    }
+    chunks.add(chunk);
+    if (batchBytes >= Archive.PART_BYTES) {
+      putBatch();
+    }
+  }
+
+  private void putBatch() throws IOException {
+    if (!batch.isEmpty()) {
+      patiently(() -> archive.store().putAll(scratch, batch));
+    }
+    batch.clear();
+    batchBytes = 0;
+    emptyScratch();
+  }
+
+  private void count(byte[] data, int length) {
+    progress.accept(bytes);
+    checksum.update(data, 0, length);
+    bytes += length;
+  }
+
+  private void emptyScratch() throws IOException {
+    if (Files.exists(scratch)) {
+      FileTrees.delete(scratch);
+    }
+    Files.createDirectory(scratch);
+  }
+
+  /** While nothing is stored there is nothing to resume, and the store may be misspelt. */
+  private void patiently(Transfer transfer) throws IOException {
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    Backoff backoff = new Backoff(Duration.ofSeconds(30));
+    while (true) {
+      try {
+        transfer.run();
+        begun = true;
+        return;
+      } catch (IOException e) {
+        if (!begun || System.nanoTime() - deadline > 0) {
+          throw e;
+        }
+        log.atWarn()
+            .addKeyValue("reason", e.getMessage())
+            .log("upload to the snapshot store failed, retrying");
+      }
+      try {
+        backoff.pause();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("this node is stopping", e);
+      }
+      progress.accept(bytes);
+    }
+  }
+}

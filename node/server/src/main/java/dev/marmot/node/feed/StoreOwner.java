@@ -1,0 +1,103 @@
+package dev.marmot.node.feed;
+
+import dev.marmot.node.archive.Archive;
+import dev.marmot.node.archive.Holdings;
+import dev.marmot.node.archive.Pruning;
+import dev.marmot.node.archive.StoreHead;
+import dev.marmot.node.config.StoreConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Shows in the store that this cluster's history is alive, and keeps away from those of other
+ * clusters. Thread-safe; calls block.
+ */
+final class StoreOwner {
+  /** An idle cluster rewrites its head after so many intervals of shipping. */
+  private static final int IDLE_INTERVALS = 3;
+
+  private final StoreConfig config;
+  private final Archive archive;
+  private final SinkBook book;
+  private volatile List<String> others = List.of();
+  private Optional<StoreHead> head = Optional.empty();
+  private Instant lookAt = Instant.MIN;
+  private Duration lookEvery;
+
+  StoreOwner(StoreConfig config, SinkBook book) {
+    this.config = config;
+    this.archive = config.archive();
+    this.book = book;
+    this.lookEvery = config.shipEvery().multipliedBy(IDLE_INTERVALS + 1);
+  }
+
+  /** Call before any other write. */
+  synchronized void claim(String history) throws IOException {
+    head = Optional.of(archive.claim(history, book.states().getContinues()));
+  }
+
+  /** Call after each interval of shipping. */
+  synchronized void shipped(String history, long position) throws IOException {
+    StoreHead last = head.orElseThrow();
+    if (position != last.position()
+        || Duration.between(last.time(), Instant.now()).abs().dividedBy(config.shipEvery())
+            >= IDLE_INTERVALS) {
+      head = Optional.of(archive.putHead(history, last.at(position)));
+    }
+    if (Instant.now().isAfter(lookAt)) {
+      // Most mistakes are made when a cluster is set up, and a listing can be long.
+      lookEvery = Collections.min(List.of(lookEvery.multipliedBy(2), config.every()));
+      var unused = look();
+    }
+  }
+
+  /** Lists the store, and notes the histories of other clusters. */
+  synchronized Holdings look() throws IOException {
+    lookAt = Instant.now().plus(lookEvery);
+    Holdings holdings = archive.holdings();
+    String own = book.history();
+    others =
+        holdings.histories().contains(own)
+            ? holdings.current(holdings.histories()).stream()
+                .filter(history -> !history.equals(own))
+                .toList()
+            : List.of();
+    return holdings;
+  }
+
+  /**
+   * Beside another cluster it prunes only its own history, since their policies may differ.
+   *
+   * @param saved the name of the snapshot that has just been stored
+   */
+  synchronized void prune(String saved) throws IOException {
+    Holdings holdings = look();
+    if (holdings.newest(snapshot -> snapshot.name().equals(saved)).isEmpty()) {
+      throw new IOException(
+          "the snapshot store does not list %s; check whether its server truncates listings"
+              .formatted(saved));
+    }
+    Set<String> incomplete = holdings.incomplete().collect(Collectors.toSet());
+    new Pruning(
+            archive,
+            config.keep(),
+            history ->
+                history.equals(book.history())
+                    || (others.isEmpty() && !incomplete.contains(history)))
+        .run(holdings, Instant.now());
+  }
+
+  Stream<String> warnings() {
+    return others.stream()
+        .map(
+            "the snapshot store also has the history %s of another cluster, so a new cluster has to name the one to restore; give each cluster its own store, and delete that folder when it is not needed"
+                ::formatted);
+  }
+}

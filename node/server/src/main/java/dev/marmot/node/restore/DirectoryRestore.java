@@ -1,0 +1,87 @@
+package dev.marmot.node.restore;
+
+import dev.marmot.directory.BackupDifference;
+import dev.marmot.directory.BackupFile;
+import dev.marmot.directory.DirectoryReplica;
+import dev.marmot.directory.PathScope;
+import dev.marmot.node.directory.DirectoryBackups;
+import dev.marmot.node.runtime.LongWork;
+import dev.marmot.node.snapshot.BackupSource;
+import dev.marmot.proto.v1.DataChanges;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Restores all or some paths of {@code --data-dir}. Thread-safe. */
+public record DirectoryRestore(DirectoryReplica replica, Path root) implements Restorable {
+  /** Keeps each cut far below its limit. */
+  private static final long BYTES_PER_CUT = 256 << 20;
+
+  @Override
+  public Staged stage(Path backup, List<String> paths, Path scratch) throws IOException {
+    if (backup.toRealPath().startsWith(root.toRealPath())) {
+      throw RestoreSource.invalid(backup + " is inside --data-dir; move it out");
+    } else if (!BackupFile.isBackup(backup)) {
+      throw RestoreSource.invalid(backup + " is not the backup of a directory");
+    }
+    try (BackupFile file = BackupFile.open(backup, false)) {
+      BackupFile.Contents contents = file.inspect();
+      PathScope scope = paths.isEmpty() ? file.scope() : PathScope.parse(root, paths);
+      for (String path : paths.isEmpty() ? paths : scope.paths()) {
+        if (!file.has(path)) {
+          throw RestoreSource.invalid(
+              "the backup has no path %s; check its spelling, or choose another moment"
+                  .formatted(path));
+        }
+      }
+      if (scope.paths().isEmpty() && contents.files() == 0) {
+        throw RestoreSource.invalid("the backup has no files; choose another one");
+      }
+      return new Staged(backup, scope.paths(), backup + ", saved " + contents.time(), List.of());
+    }
+  }
+
+  @Override
+  public DataChanges compare(Staged staged, LongWork.Task task) throws IOException {
+    task.step("comparing the files");
+    try (BackupDifference difference = difference(staged)) {
+      return difference.summary();
+    }
+  }
+
+  private BackupDifference difference(Staged staged) throws IOException {
+    return replica.compare(staged.file(), new PathScope(staged.paths()));
+  }
+
+  @Override
+  public DataChanges compareAside(Path item, Path scratch, LongWork.Task task)
+      throws IOException, InterruptedException {
+    return Files.isDirectory(item)
+        ? replica.compareAside(item)
+        : Restorable.super.compareAside(item, scratch, task);
+  }
+
+  @Override
+  public BackupSource backups(Staged staged, Path scratch) throws IOException {
+    return new DirectoryBackups(
+        replica, root, scratch.resolve("present.db"), new PathScope(staged.paths()));
+  }
+
+  @Override
+  public void apply(Staged staged, boolean alone, LongWork.Task task) throws IOException {
+    try (BackupDifference difference = difference(staged)) {
+      Supplier<CompletableFuture<Boolean>> step = replica.restore(difference);
+      long confirmed = 0;
+      while (!step.get().join()) {
+        task.step("writing the files", difference::writtenBytes, difference::bytes);
+        if (difference.writtenBytes() - confirmed > BYTES_PER_CUT) {
+          confirmed = difference.writtenBytes();
+          task.await(replica.flush());
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package dev.marmot.node.restore;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.maintenance.ApplicationControl;
+import dev.marmot.node.maintenance.Maintenance;
+import dev.marmot.node.peer.PeerCalls;
+import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.replication.retention.Removal;
+import dev.marmot.node.runtime.LongWork;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * What a restore needs of its node. Thread-safe.
+ *
+ * @param history names this life of the cluster in a snapshot store; empty without one
+ */
+public record RestoreParts(
+    NodeConfig config,
+    RaftNode raft,
+    Primaries primaries,
+    ApplicationControl applications,
+    Restorable data,
+    Supplier<String> history) {
+  private static final Duration CATCH_UP = Duration.ofMinutes(10);
+
+  int self() {
+    return config.self().value();
+  }
+
+  Maintenance maintenance() {
+    return applications.maintenance();
+  }
+
+  /** Has the backups of the states before restores. */
+  Path keptFolder() {
+    return config.raft().directory().resolve("before-restore");
+  }
+
+  /** Waits until this node has all commits of these servers, and returns that position. */
+  long catchUp(Set<NodeId> servers, LongWork.Task task) {
+    task.step("waiting for the last writes");
+    servers.stream()
+        .map(node -> PeerCalls.flush(raft, node, CATCH_UP))
+        .toList()
+        .forEach(task::await);
+    long position = task.await(new Removal(raft).mark().toCompletableFuture());
+    task.await(PeerCalls.await(raft, config.self(), position, CATCH_UP));
+    return position;
+  }
+}

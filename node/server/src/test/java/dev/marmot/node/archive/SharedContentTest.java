@@ -1,0 +1,218 @@
+package dev.marmot.node.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
+import dev.marmot.node.Node;
+import dev.marmot.node.RunningNode;
+import dev.marmot.node.config.LocalPorts;
+import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.SaveSnapshotRequest;
+import dev.marmot.sqlite.schema.TablePatterns;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Snapshots of a real directory in an encrypted store. */
+final class SharedContentTest {
+  private static final int MIB = 1 << 20;
+  private static final KeepPolicy NEWEST_ONLY = KeepPolicy.parse("0d");
+
+  @TempDir static Path shared;
+  @TempDir Path directory;
+  private static Packing packing = Packing.PLAIN;
+
+  /** The second backup lacks two photos, and has a new one in the middle. */
+  @BeforeAll
+  static void backUp() throws Exception {
+    packing = newKey();
+    Path data = Files.createDirectory(shared.resolve("data"));
+    for (int number = 0; number < 16; number += 2) {
+      Files.write(data.resolve("photo" + number), photo(number));
+    }
+    Map<String, String> options =
+        Map.of(
+            "node-id",
+            "1",
+            "data-dir",
+            data.toString(),
+            "exec",
+            "sleep 600",
+            "shards",
+            "1",
+            "bootstrap",
+            LocalPorts.choose(1).bootstrap(1));
+    try (RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), step -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      for (String name : List.of("first", "second")) {
+        var unused =
+            node.control()
+                .answer(
+                    ControlGrpc.getSaveSnapshotMethod(),
+                    SaveSnapshotRequest.newBuilder().setFile(shared + "/" + name).build());
+        Files.deleteIfExists(data.resolve("photo6"));
+        Files.deleteIfExists(data.resolve("photo8"));
+        Files.write(data.resolve("photo3"), photo(3));
+      }
+    }
+  }
+
+  private static Packing newKey() throws Exception {
+    return Packing.withKeys(new X25519KeyPairGenerator().generateKeyPair().getPrivate().toString());
+  }
+
+  private static byte[] photo(int number) {
+    byte[] bytes = new byte[MIB + number];
+    new Random(number).nextBytes(bytes);
+    return bytes;
+  }
+
+  @Test
+  void thirtySnapshots_holdUnchangedContentOnce() throws IOException {
+    for (int position = 0; position < 30; position++) {
+      save(archive(), "first", position);
+    }
+    long stored = archive().store().list().values().stream().mapToLong(Long::longValue).sum();
+    assertThat(stored).isBetween(8L * MIB, 9L * MIB);
+    assertThat(restored(archive(), 29).resolve("photo8")).hasBinaryContent(photo(8));
+  }
+
+  @Test
+  void insertion_changesOnlyTheChunksAroundIt() throws IOException {
+    List<Set<Integer>> both = new ArrayList<>();
+    for (String inserted : List.of("", "x")) {
+      Set<Integer> chunks = new HashSet<>();
+      Chunker chunker =
+          new Chunker(
+              1, 0, (chunk, length) -> chunks.add(Arrays.hashCode(Arrays.copyOf(chunk, length))));
+      chunker.write(inserted.getBytes(StandardCharsets.UTF_8));
+      for (int number = 0; number < 8; number++) {
+        chunker.write(photo(number));
+      }
+      both.add(chunks);
+    }
+    assertThat(both.get(1))
+        .hasSizeGreaterThan(10)
+        .filteredOn(it -> !both.get(0).contains(it))
+        .hasSize(1);
+  }
+
+  @Test
+  void newKey_opensAllOfTheNextSnapshot() throws Exception {
+    save(archive(), "first", 1);
+    Archive other = new Archive(archive().store(), newKey());
+    save(other, "first", 2);
+    assertThat(restored(other, 2).resolve("photo8")).hasBinaryContent(photo(8));
+  }
+
+  @Test
+  void pruningThatIsInterruptedAfterEachFile_leavesEveryListedSnapshotWhole() throws IOException {
+    save(archive(), "first", 1);
+    StoredFile kept = save(archive(), "second", 2);
+    Archive failing =
+        intercepting(
+            "delete",
+            names -> {
+              if (!((List<?>) names).isEmpty()) {
+                archive().store().delete(List.of((String) ((List<?>) names).get(0)));
+                throw new IOException("killed");
+              }
+            });
+    Pruning pruning = new Pruning(failing, NEWEST_ONLY, history -> true);
+    Instant later = Instant.now().plus(Duration.ofDays(3));
+    while (!pruning.surplus(archive().holdings(), later).isEmpty()) {
+      assertThatThrownBy(() -> pruning.run(archive().holdings(), later))
+          .hasMessageContaining("killed");
+      for (StoredFile snapshot : archive().holdings().snapshots()) {
+        assertThat(restored(archive(), snapshot.position()).resolve("photo0"))
+            .hasBinaryContent(photo(0));
+      }
+    }
+    assertThat(archive().holdings().chunks())
+        .containsOnlyKeys(archive().description(kept).orElseThrow().chunks());
+  }
+
+  @Test
+  void uploadWhoseContentIsPrunedMeanwhile_isWithdrawn() throws IOException {
+    save(archive(), "first", 1);
+    Archive slow =
+        intercepting(
+            "put",
+            name -> {
+              save(archive(), "second", 3);
+              new Pruning(archive(), NEWEST_ONLY, history -> true)
+                  .run(archive().holdings(), Instant.now());
+            });
+    assertThatThrownBy(() -> save(slow, "first", 2)).hasMessageContaining("pruned meanwhile");
+    assertThat(archive().holdings().snapshots()).map(StoredFile::position).containsExactly(3L);
+  }
+
+  @Test
+  void listingThatEndsBeforeTheHead_failsRestoreAndPruning() throws IOException {
+    save(archive(), "first", 1);
+    var unused = archive().putHead("h", archive().claim("h", "").at(5));
+    assertThatThrownBy(
+            () ->
+                new Retrieval(archive(), step -> {})
+                    .restore(RestorePoint.NEWEST, directory.resolve("out")))
+        .hasMessageContaining("not in its listing");
+    assertThatThrownBy(
+            () ->
+                new Pruning(archive(), NEWEST_ONLY, history -> true)
+                    .run(archive().holdings(), Instant.now()))
+        .hasMessageContaining("truncates listings");
+  }
+
+  private interface Hook {
+    void before(Object argument) throws IOException;
+  }
+
+  private Archive intercepting(String name, Hook hook) {
+    return new Archive(
+        (ObjectStore)
+            Proxy.newProxyInstance(
+                ObjectStore.class.getClassLoader(),
+                new Class<?>[] {ObjectStore.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals(name)) {
+                    hook.before(arguments[0]);
+                  }
+                  return method.invoke(archive().store(), arguments);
+                }),
+        packing);
+  }
+
+  private Archive archive() {
+    return new Archive(new DirectoryStore(directory.resolve("store")), packing);
+  }
+
+  private static StoredFile save(Archive archive, String backup, long position) throws IOException {
+    return archive.save(
+        shared.resolve(backup), position, "h", TablePatterns.NONE, true, done -> {});
+  }
+
+  private Path restored(Archive archive, long position) throws IOException {
+    Path target = Files.createTempDirectory(directory, "restored");
+    new Retrieval(archive, step -> {})
+        .restore(
+            new RestorePoint(Optional.empty(), Optional.empty(), Optional.of(position)), target);
+    return target;
+  }
+}
