@@ -42,6 +42,7 @@ GITEA = "gitea=1.25.5"
 NTFY = "ntfy=2.21.0"
 HELM = "kubernetes-helm=4.2.0"
 JAVA_25 = "openjdk=25.0.2"
+S3_SERVER = "seaweedfs=4.18"
 
 
 def version(pin: str) -> str:

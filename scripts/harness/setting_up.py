@@ -7,6 +7,7 @@ import subprocess
 import urllib.request
 import zipfile
 from pathlib import Path
+from typing import Any
 
 from . import command, network
 from .command import expect
@@ -44,7 +45,8 @@ class Server(network.CabledNode):
         return list(self.inside(
             "unshare", "--mount", "sh", "-c", mounts, self.home, str(self.installed),
             "setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups",
-            "env", "-i", "HOME=/home/shop", "PATH=/opt/marmot/bin:/usr/bin:/bin", "bash", "-c", line))
+            "env", "-i", "HOME=/home/shop", "PATH=/opt/marmot/bin:/usr/bin:/bin",
+            *(f"{name}={value}" for name, value in self.variables.items()), "bash", "-c", line))
 
     def do(self, line: str, code: int = 0) -> str:
         """The output of a line that must end with this exit code."""
@@ -52,6 +54,13 @@ class Server(network.CabledNode):
         if done.returncode != code:
             raise RuntimeError(f"`{line}` ended with {done.returncode} on {self.name}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
+
+    def api(self, call: str, method: str = "GET") -> dict[str, Any]:
+        """The answer of its control API."""
+        request = urllib.request.Request(f"http://127.0.0.1:{self.pane}/api/v1/{call}", method=method, headers={
+            "Authorization": "Bearer " + (self.root / STATE / "auth-key").read_text().strip()})
+        with self.nearby(), urllib.request.urlopen(request, timeout=120) as reply:
+            return dict(json.load(reply))
 
     def begin(self, line: str) -> None:
         """Starts a line that keeps running. Standard error goes to the log."""

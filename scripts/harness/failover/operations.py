@@ -193,7 +193,7 @@ def backups(home: Path, chance: random.Random) -> None:
         """Returns the node that uploads."""
         position = int(json.loads(server.ask("/api/v1/position", LIMIT))["position"])
         moments[position] = listing(server.data)
-        wait(lambda: any(int(path.name.split("_")[1]) >= position for path in store.glob("*/changes/*.zst")),
+        wait(lambda: any(int(path.name.split("_")[1]) >= position for path in store.glob("*/changes/**/*.zst")),
              "the store to have the changes", LIMIT)
         return int(json.loads(server.tell("feed", "status", "--json"))["sinks"][0]["node"])
 

@@ -1,0 +1,1 @@
+"""Follows docs/operations/restore.md on real servers, also through kills."""
