@@ -1,8 +1,9 @@
 // The web UI. It displays /api/v1/stream and /api/v1/history, and makes changes only through /api/v1.
 import { ask, loadSession, may, session, work } from "./api.js";
-import { Charts } from "./charts.js";
+import { Charts, DirectoryCharts } from "./charts.js";
 import { canLead, Logs, Member } from "./cluster.js";
 import { Kept, Sinks, Tables } from "./data.js";
+import { Directory, hasDirectory } from "./directory.js";
 import { Verdict } from "./health.js";
 import { count, h, name, time } from "./text.js";
 
@@ -175,7 +176,8 @@ function App() {
     h(Verdict, { status, live }),
     h("section", { "aria-label": "Nodes" }, h("div", { class: "nodes" },
       status.members.map((member) => h(Member, { key: member.node, member, status, history, due: heads.current[0] ?? -1, open: setAsked })))),
-    started && h(Charts, { history }),
+    started && h(hasDirectory(status) ? DirectoryCharts : Charts, { history }),
+    hasDirectory(status) && h(Directory, { status }),
     status.logs.length > 0 && h(Logs, { status, act, open: setAsked }),
     hasData && h(Tables, { status, history }),
     mayOnData("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),

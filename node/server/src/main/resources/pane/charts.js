@@ -12,6 +12,7 @@ ruler.font = FONT;
 /** Units as [size, suffix], the largest first. */
 const MILLIS = [[1000, " s"], [1, " ms"]];
 const ROWS = [[1e6, "M"], [1000, "k"], [1, ""]];
+const BYTES = [[1e9, " GB"], [1e6, " MB"], [1000, " kB"], [1, " B"]];
 
 /** All ticks of an axis share the unit that suits the highest. */
 function labels(ticks, units) {
@@ -57,6 +58,13 @@ function Chart({ title, history, field, units }) {
   }, [nodes.join()]);
   useEffect(() => plot.current.setData(data()), [history]);
   return h("div", { class: "card chart" }, h("h2", {}, title), h("div", { ref: place }));
+}
+
+export function DirectoryCharts({ history }) {
+  return h("section", { class: "charts", "aria-label": "Charts" },
+    h(Chart, { title: "Confirmation time, p99", history, field: "confirmP99Millis", units: MILLIS }),
+    h(Chart, { title: "Bytes sent per second", history, field: "capturedBytesPerSecond", units: BYTES }),
+    h(Chart, { title: "Bytes yet to write", history, field: "missingBytes", units: BYTES }));
 }
 
 export function Charts({ history }) {

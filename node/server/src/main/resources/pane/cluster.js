@@ -1,5 +1,6 @@
 // The members and the Raft groups.
 import { ask, may } from "./api.js";
+import { directoryFacts, hasDirectory, headlines } from "./directory.js";
 import { role } from "./health.js";
 import { bytes, count, duration, h, millis, name, rate, words } from "./text.js";
 
@@ -8,7 +9,7 @@ const { useState } = globalThis.preactHooks;
 /** Whether leadership can be moved to a member. */
 export const canLead = (member) => member.reachable && !member.witness && !member.nonVoting && !member.drained;
 
-function facts(member, told, history, due) {
+function facts(member, told, history, due, files) {
   const known = (field, show) => (told[field] === undefined ? "–" : show(told[field]));
   const newest = (field) => {
     const value = history.nodes.find((series) => series.node === member.node)?.[field].at(-1);
@@ -17,11 +18,15 @@ function facts(member, told, history, due) {
   const position = ["position", member.position < 0 ? "–"
     : count(member.position) + (due > member.position ? `, ${count(due - member.position)} behind` : "")];
   const uptime = ["uptime", told.uptimeSeconds ? duration(told.uptimeSeconds * 1000) : "–"];
+  const served = [
+    ...(told.application ? [["application", (told.applicationUntried ? "has never run here" : words(told.application)) + (told.release ? `, ${told.release}` : "")]] : []),
+    ...(told.proxy ? [["proxy: open / waiting / failed", [told.proxy.connections, told.proxy.held, told.proxy.failed].map(count).join(" / ")]] : []),
+  ];
+  if (files && !member.witness) return [position, ...served, ...directoryFacts(told), uptime];
   return member.witness ? [position, ["Raft logs", known("raftBytes", bytes)], uptime] : [
     position,
     ["rows/s, applied / captured", `${newest("appliedPerSecond")} / ${newest("capturedPerSecond")}`],
-    ...(told.application ? [["application", words(told.application) + (told.release ? `, ${told.release}` : "")]] : []),
-    ...(told.proxy ? [["proxy: open / waiting / failed", [told.proxy.connections, told.proxy.held, told.proxy.failed].map(count).join(" / ")]] : []),
+    ...served,
     ["pending changes", known("pendingChanges", count)],
     ["conflicts", known("conflicts", count)],
     ["rejected rows", known("heldRows", count)],
@@ -40,15 +45,17 @@ export function Member({ member, status, history, due, open }) {
     : member.witness && told.state === "REPLICATING" ? "voting" : words(told.state || "STARTING");
   const tag = (kind, text) => text && h("span", { class: "tag " + kind }, text);
   const own = role(status, member);
+  const files = hasDirectory(status);
+  const large = files ? headlines(told, Math.max(0, due - member.position))
+    : [["lag, p50", millis(told.delayMedianMillis)], ["lag, p99", millis(told.delay99Millis)]];
   return h("article", { class: "card node" + (member.reachable ? "" : " dead"), id: "node-" + member.node },
     h("h2", {}, h("span", { class: "dot " + mood, "aria-hidden": true }), name(member.node),
       tag(own === "primary" ? "role primary" : "role", own), tag(mood === "bad" ? "state bad" : "state", state),
       tag("", member.nonVoting && "non-voting"), tag("drained warn", member.drained && "drained")),
     h("p", { class: "address" }, member.address),
     member.witness ? h("p", { class: "big empty" }, "Votes, and has no database.") : h("dl", { class: "big" },
-      h("div", {}, h("dt", {}, "lag, p50"), h("dd", { class: "number" }, millis(told.delayMedianMillis))),
-      h("div", {}, h("dt", {}, "lag, p99"), h("dd", { class: "number" }, millis(told.delay99Millis)))),
-    h("dl", { class: "facts number" }, facts(member, told, history, due).flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
+      large.map(([what, value]) => h("div", {}, h("dt", {}, what), h("dd", { class: "number" }, value)))),
+    h("dl", { class: "facts number" }, facts(member, told, history, due, files).flatMap(([what, value]) => [h("dt", {}, what), h("dd", {}, value)])),
     member.reason && h("p", { class: "problem bad" }, member.reason),
     h("div", { class: "actions" },
       may("operator") && isServer(status) && own === "standby" && !member.nonVoting &&

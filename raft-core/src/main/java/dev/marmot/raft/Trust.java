@@ -36,6 +36,11 @@ public record Trust(
      * @throws CertificateException when it is not valid now, or not that node's; says why
      */
     void check(X509Certificate[] chain, Optional<NodeId> node) throws CertificateException;
+
+    /** Whether the node with this checked certificate may make a call. */
+    default boolean allows(X509Certificate[] chain, String method) {
+      return true;
+    }
   }
 
   /** Serves connections that never reach a call between nodes. Thread-safe. */

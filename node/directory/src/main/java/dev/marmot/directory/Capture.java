@@ -276,6 +276,7 @@ final class Capture {
     Optional<Manifest.Item> known = manifest.find(path);
     boolean lock = attempt.awaited && attempt.unpaused.contains(path) && age() > LOCK_AFTER_MILLIS;
     long before = cut.pieces().bytes();
+    long read = parts.counts().readBytes.sum();
     invalid.add(path);
     try {
       if (reader.read(path, known, cut, Optional.ofNullable(rereads.get(path)), lock)) {
@@ -289,6 +290,9 @@ final class Capture {
     } catch (BusyDatabaseException e) {
       attempt.busy = Optional.of(path);
     }
+    parts
+        .counts()
+        .charge(path, parts.counts().readBytes.sum() - read, cut.pieces().bytes() - before);
     Optional<Manifest.Item> now = cut.pieces().bytes() == before ? known : manifest.find(path);
     boolean switched = isDatabase(known) != isDatabase(now);
     for (String suffix : DatabaseFiles.SUFFIXES) {

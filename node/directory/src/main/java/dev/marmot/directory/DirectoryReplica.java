@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private static final long STATUS_MILLIS = 5_000;
   private static final int MOST_WARNINGS = 20;
+  private static final int COSTLIEST_PATHS = 10;
   static final String MANIFEST = "manifest.db";
   private static final Duration VERIFY = Duration.ofHours(6);
 
@@ -284,7 +285,12 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         nearLimits = DirectoryLimits.warnings(manifest);
       }
       aside.count(options.now());
-      totals = totals.toBuilder().setSetAsideBytes(aside.bytes()).build();
+      totals =
+          totals.toBuilder()
+              .setSetAsideBytes(aside.bytes())
+              .clearCostliest()
+              .addAllCostliest(counts.costliest(COSTLIEST_PATHS))
+              .build();
       warnings =
           Stream.of(
                   aside.warning().stream(),

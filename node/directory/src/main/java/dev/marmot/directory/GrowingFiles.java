@@ -88,6 +88,7 @@ final class GrowingFiles {
   Set<String> compareSkipped() throws IOException {
     Set<String> differing = new HashSet<>();
     for (Map.Entry<String, Long> one : skipped.entrySet()) {
+      parts.counts().charge(one.getKey(), one.getValue() * FileBlocks.FILE_BLOCK_BYTES, 0);
       if (!isUnchanged(one.getKey(), one.getValue())) {
         differing.add(one.getKey());
       }

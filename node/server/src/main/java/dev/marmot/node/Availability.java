@@ -16,6 +16,7 @@ import dev.marmot.node.maintenance.ApplicationCalls;
 import dev.marmot.node.maintenance.ApplicationControl;
 import dev.marmot.node.maintenance.Maintenance;
 import dev.marmot.node.maintenance.MaintenanceFile;
+import dev.marmot.node.maintenance.TrialFailover;
 import dev.marmot.node.metrics.Meters;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
@@ -26,12 +27,17 @@ import dev.marmot.node.restore.Restorable;
 import dev.marmot.node.restore.RestoreCalls;
 import dev.marmot.node.restore.RestoreParts;
 import dev.marmot.node.runtime.LongWork;
+import dev.marmot.proto.v1.ApplicationReport;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +61,7 @@ final class Availability implements Served {
   private final CompletableFuture<Maintenance> maintenance = new CompletableFuture<>();
   private final CompletableFuture<RestoreCalls> restores = new CompletableFuture<>();
   private volatile Optional<Supervisor> supervised = Optional.empty();
+  private volatile boolean untried;
   private volatile Optional<ReleaseTrial> trial = Optional.empty();
 
   Availability(NodeConfig config, Parts parts, WritableReplica replica, ProxyAssembly proxy)
@@ -72,13 +79,16 @@ final class Availability implements Served {
     Map<String, PeerHandler> handlers = new HashMap<>(early.handlers());
     handlers.putAll(maintenanceFile.handlers());
     handlers.putAll(
-        new ApplicationCalls(
-                () -> supervised,
-                proxy.upstream(),
-                () -> restores.isDone() && restores.join().isRestoring())
-            .handlers());
+        new ApplicationCalls(() -> supervised, proxy.upstream(), this::report).handlers());
     handlers.putAll(RestoreCalls.handlers(restores));
     return handlers;
+  }
+
+  private ApplicationReport report() {
+    return ApplicationReport.newBuilder()
+        .setRestoring(restores.isDone() && restores.join().isRestoring())
+        .setEligible(early.later().isDone() && early.later().join().isEligible())
+        .build();
   }
 
   /** Call before the replica starts. */
@@ -121,6 +131,9 @@ final class Availability implements Served {
     ApplicationControl applications =
         parts.add(new ApplicationControl(config.self(), raft, maintenance.join(), primaries));
     applications.addTo(handlers);
+    handlers.on(
+        ControlGrpc.getTrialFailoverMethod(),
+        parts.add(new TrialFailover(config.self(), primaries, applications, work))::run);
     RestoreCalls calls =
         parts.add(
             new RestoreCalls(
@@ -214,7 +227,8 @@ final class Availability implements Served {
     return Stream.of(
             obstacle().map(List::of),
             supervised.map(Supervisor::warnings),
-            Optional.of(maintenance.join().warnings()))
+            Optional.of(maintenance.join().warnings()),
+            Optional.of(proxy.warnings()))
         .flatMap(Optional::stream)
         .flatMap(List::stream)
         .toList();
@@ -227,6 +241,7 @@ final class Availability implements Served {
         .flatMap(it -> proxy.upstream().address())
         .ifPresent(address -> summary.setApplicationAddress(address.toString()));
     trial.ifPresent(it -> it.describe(summary));
+    summary.setApplicationUntried(untried && early.later().join().isEligible());
     proxy.summary().ifPresent(summary::setProxy);
   }
 
@@ -249,6 +264,17 @@ final class Availability implements Served {
                 new ApplicationMeters(meters.registry()),
                 proxy.upstream()));
     primaries.standsUnless(supervisor.port()::obstacle);
+    Path ran = config.raft().directory().resolve("application-ran");
+    untried = !Files.exists(ran);
+    supervisor.onFirstRun(
+        () -> {
+          untried = false;
+          try {
+            Files.writeString(ran, "");
+          } catch (IOException e) {
+            throw new UncheckedIOException("cannot record that the application has run", e);
+          }
+        });
     supervisor.relaySignals();
     supervisor.start();
     supervised = Optional.of(supervisor);

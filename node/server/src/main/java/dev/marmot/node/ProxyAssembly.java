@@ -13,6 +13,7 @@ import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.ratis.peer.BulkLinks;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,11 @@ final class ProxyAssembly {
   /** Empty without a proxy, and until it listens. Thread-safe. */
   Optional<ProxySummary> summary() {
     return opened.isDone() ? Optional.of(opened.join().summary()) : Optional.empty();
+  }
+
+  /** Thread-safe. */
+  List<String> warnings() {
+    return opened.isDone() ? opened.join().warnings() : List.of();
   }
 
   /**

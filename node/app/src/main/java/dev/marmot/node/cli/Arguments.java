@@ -6,8 +6,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Marmot 0.3's way of writing options, brought into the usual one. Stateless. */
 final class Arguments {
@@ -21,6 +23,18 @@ final class Arguments {
   private static final Set<String> ABOUT = Set.of("-h", "--help", "-V", "--version");
 
   private Arguments() {}
+
+  /** The value of {@code --cluster}. */
+  static Optional<String> cluster(String... given) {
+    List<String> words =
+        Arrays.stream(given)
+            .takeWhile(word -> !word.equals("--"))
+            .flatMap(
+                word ->
+                    word.startsWith("--cluster=") ? Stream.of(word.split("=", 2)) : Stream.of(word))
+            .toList();
+    return words.stream().dropWhile(word -> !word.equals("--cluster")).skip(1).findFirst();
+  }
 
   /** Whether the output is meant for a script. */
   static boolean json(String... given) {

@@ -10,6 +10,7 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -24,6 +25,12 @@ record Environment(
   Environment {
     out = SafeWriter.of(out);
     err = SafeWriter.of(err);
+  }
+
+  Environment with(String name, String value) {
+    Map<String, String> more = new HashMap<>(variables);
+    more.put(name, value);
+    return new Environment(out, err, more, launcher, cleanup);
   }
 
   AuthKey authKey() {

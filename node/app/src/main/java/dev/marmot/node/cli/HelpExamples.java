@@ -45,6 +45,12 @@ final class HelpExamples {
       marmot aside clear --all
       # Continue on the last server of a cluster from marmot init.
       marmot recover
+      # Check that every server can run the application.
+      marmot primary trial
+      # Lock out a server that was lost or removed.
+      marmot certs rotate
+      # Stop running the cluster "wiki" on this server.
+      marmot service remove --cluster wiki
       # Start a single-node cluster.
       marmot run --node-id 1 app.db
       # Write on every node: start node 1 of three.

@@ -18,7 +18,7 @@ final class HelpLayout {
   private static final String DEFAULT_GROUP = "Other commands";
   private static final List<TaskGroup> GROUPS =
       List.of(
-          TaskGroup.of("Set up and run", "demo doctor init join config run cleanup"),
+          TaskGroup.of("Set up and run", "demo doctor init join config run service cleanup"),
           TaskGroup.of("Monitor", "status top events log-level work support-bundle"),
           TaskGroup.of("Wait for replication", "barrier position wait"),
           TaskGroup.of(

@@ -14,39 +14,115 @@ import dev.marmot.node.control.PaneClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the node that was set up on this server. Immutable. */
 record InstalledNode(Environment environment) {
+  /** Has the value of {@code --cluster}, wherever that stands on the command line. */
+  static final String CLUSTER = "MARMOT_CLUSTER";
+
+  private static final String PREFIX = "marmot-";
   private static final Path SYSTEM = Path.of("/var/lib/marmot");
 
   static boolean isRoot() {
     return "root".equals(System.getProperty("user.name"));
   }
 
-  /** Where this user's set-up goes without {@code --state-dir}. */
-  StateDirectory preferred() {
-    return new StateDirectory(
-        named()
-            .or(() -> isRoot() ? Optional.of(SYSTEM) : own())
+  /**
+   * Where this user's set-up goes without {@code --state-dir}: a further cluster gets a directory
+   * beside the first one's.
+   */
+  StateDirectory preferred(Optional<String> cluster, boolean beside) {
+    if (named().isPresent()) {
+      return new StateDirectory(named().get());
+    }
+    StateDirectory first =
+        new StateDirectory(
+            (isRoot() ? Optional.of(SYSTEM) : own())
+                .orElseThrow(
+                    () ->
+                        new ControlException(
+                            Kind.INVALID, "state-dir: is required, because HOME is not set")));
+    Optional<String> firstName =
+        Optional.of(first).filter(it -> Files.exists(it.config())).map(InstalledNode::cluster);
+    return cluster
+        .map(name -> new StateDirectory(first.path().resolveSibling(PREFIX + name)))
+        .filter(
+            it ->
+                Files.exists(it.path())
+                    || (firstName.isEmpty() ? beside : !firstName.equals(cluster)))
+        .orElse(first);
+  }
+
+  /** The name of a cluster that has such a directory. */
+  static Optional<String> besideName(Map<String, String> options) {
+    return Optional.ofNullable(options.get("cluster"))
+        .filter(
+            name ->
+                StateDirectory.of(options)
+                    .filter(state -> state.path().endsWith(PREFIX + name))
+                    .isPresent());
+  }
+
+  private static String cluster(StateDirectory state) {
+    return options(state).getOrDefault("cluster", NodeConfigLoader.DEFAULT_CLUSTER).strip();
+  }
+
+  /** The readable ones: this user's before the system's, and of each the first cluster's first. */
+  List<StateDirectory> all() {
+    return Stream.concat(own().stream(), Stream.of(SYSTEM))
+        .flatMap(
+            first ->
+                Stream.concat(
+                    Stream.of(first),
+                    Stream.ofNullable(first.resolveSibling("").toFile().list())
+                        .flatMap(Stream::of)
+                        .filter(name -> name.startsWith(PREFIX))
+                        .sorted()
+                        .map(first::resolveSibling)))
+        .map(StateDirectory::new)
+        .filter(state -> Files.isReadable(state.config()))
+        .filter(
+            state ->
+                state.path().endsWith("marmot") || state.path().endsWith(PREFIX + cluster(state)))
+        .toList();
+  }
+
+  /** The named directory, that of the named cluster, or else the first one. */
+  Optional<StateDirectory> find() {
+    List<StateDirectory> all = candidates();
+    Optional<String> wanted = environment.variable(CLUSTER).map(String::strip);
+    if (wanted.isEmpty() || all.stream().noneMatch(state -> Files.exists(state.config()))) {
+      return all.stream().findFirst();
+    }
+    return Optional.of(
+        all.stream()
+            .filter(state -> cluster(state).equals(wanted.get()))
+            .findFirst()
             .orElseThrow(
                 () ->
                     new ControlException(
-                        Kind.INVALID, "state-dir: is required, because HOME is not set")));
+                        Kind.INVALID,
+                        "cluster: must be one that is set up here: %s (got %s)"
+                            .formatted(
+                                all.stream()
+                                    .map(InstalledNode::cluster)
+                                    .collect(Collectors.joining(", ")),
+                                wanted.get()))));
   }
 
-  /** The named directory, or else the first readable one of this user's and the system's. */
-  Optional<StateDirectory> find() {
-    return named()
-        .map(StateDirectory::new)
-        .or(
-            () ->
-                Stream.concat(own().stream(), Stream.of(SYSTEM))
-                    .map(StateDirectory::new)
-                    .filter(state -> Files.isReadable(state.config()))
-                    .findFirst());
+  /** How other commands find a node; empty if they do by themselves. */
+  Optional<String> hint(StateDirectory state) {
+    int place = candidates().indexOf(state);
+    return Optional.of(
+            place < 0
+                ? "set MARMOT_STATE_DIR=" + JoinText.quoted(state.path().toString())
+                : "give them --cluster " + cluster(state))
+        .filter(any -> place != 0);
   }
 
   /** Its configuration; empty without such a node. */
@@ -56,6 +132,19 @@ record InstalledNode(Environment environment) {
 
   static Map<String, String> options(StateDirectory state) {
     return ConfigFile.read(state.config(), name -> "");
+  }
+
+  /** The configuration of the node whose control API has this address; empty without one. */
+  Map<String, String> optionsAt(Address pane) {
+    return candidates().stream()
+        .map(InstalledNode::options)
+        .filter(options -> pane(options).canonical().equals(pane.canonical()))
+        .findFirst()
+        .orElse(Map.of());
+  }
+
+  private List<StateDirectory> candidates() {
+    return named().map(StateDirectory::new).map(List::of).orElseGet(this::all);
   }
 
   /** Adds its configuration file to options that describe no node themselves. */

@@ -12,10 +12,30 @@ final class JoinText {
   /** The token is in the environment, because all users see the arguments of a running node. */
   static List<String> of(
       JoinToken token, List<String> servers, Map<String, String> options, String serviceFlags) {
+    return of(token, servers, options, serviceFlags, false);
+  }
+
+  static List<String> of(
+      JoinToken token,
+      List<String> servers,
+      Map<String, String> options,
+      String serviceFlags,
+      boolean witness) {
     String head =
         "  MARMOT_TOKEN=%s marmot join --to %s"
             .formatted(token.reveal(), quoted(String.join(",", servers)));
     StringBuilder command = new StringBuilder(head);
+    InstalledNode.besideName(options)
+        .ifPresent(name -> command.append(" --cluster ").append(quoted(name)).append(" --beside"));
+    if (witness) {
+      return List.of(
+          "On the witness, run:",
+          "",
+          command + " --witness" + serviceFlags,
+          "",
+          "The token admits only witnesses, until %s. To end that sooner: marmot token revoke %s"
+              .formatted(token.expires(), token.id()));
+    }
     ClusterOptions.copied(options)
         .forEach(
             (name, value) -> command.append(" --").append(name).append(' ').append(quoted(value)));

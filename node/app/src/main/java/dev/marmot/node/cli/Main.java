@@ -45,7 +45,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "3:The node is down, not ready or too slow; safe to retry.",
       "4:Outcome unknown: the node did not confirm the change. Check marmot status,"
           + " then retry.",
-      "5:verify found differences, or doctor found something that does not replicate.",
+      "5:verify found differences, doctor something that does not replicate, or a trial failed.",
       "6:run: the node was removed from the cluster and cannot rejoin.",
       "130, 143:run, demo, bench: clean shutdown on SIGINT, SIGTERM."
     })
@@ -114,7 +114,13 @@ public final class Main implements Runnable {
   static int run(Environment environment, String... args) {
     Set<String> flags = RunSpec.flags();
     String[] words = Arguments.normalize(flags, args);
-    return new Main().commandLine(environment, words).execute(words);
+    return new Main()
+        .commandLine(
+            Arguments.cluster(words)
+                .map(name -> environment.with(InstalledNode.CLUSTER, name))
+                .orElse(environment),
+            words)
+        .execute(words);
   }
 
   CommandLine commandLine(Environment environment, String... args) {
@@ -163,6 +169,7 @@ public final class Main implements Runnable {
     all.put("token", () -> TokenCommand.line(environment));
     all.put("remove", () -> new RemoveCommand(environment));
     all.put("voting", () -> new VotingCommand(environment));
+    all.put("service", () -> ServiceCommand.line(environment));
     all.put("app", () -> AppCommand.line(environment));
     all.put("restore", () -> new RestoreCommand(environment));
     all.put("aside", () -> AsideCommand.line(environment));
@@ -174,7 +181,8 @@ public final class Main implements Runnable {
     all.put("watch", () -> new WatchCommand(environment));
     all.put("doctor", () -> new DoctorCommand(environment));
     all.put("config", () -> ConfigCommand.line(environment));
-    all.put("certs", CertsCommand::line);
+    all.put(
+        "certs", () -> CertsCommand.line().addSubcommand("rotate", new RotateCommand(environment)));
     all.put("user", () -> UserCommand.line(environment));
     all.put("work", () -> new WorkCommand(environment));
     all.put("log-level", () -> new LogLevelCommand(environment));

@@ -1,7 +1,6 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.config.Address;
-import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.raft.NetworkFaults;
@@ -17,7 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Chooses the addresses of a new node. Stateless. */
@@ -35,8 +36,7 @@ final class OwnAddress {
   }
 
   /** Sets {@code advertise} and {@code bind}, and returns the first. */
-  static Address complete(Map<String, String> options, Supplier<String> host) {
-    int port = NodeConfigLoader.DEFAULT_BIND.port();
+  static Address complete(Map<String, String> options, Supplier<String> host, int port) {
     Optional<Address> bind =
         Optional.ofNullable(options.get("bind")).map(text -> parse("bind", text, port));
     int bound = bind.map(Address::port).orElse(port);
@@ -115,6 +115,22 @@ final class OwnAddress {
               .formatted(
                   address, NetworkFaults.listening(option, address.host(), address.port(), e)),
           e);
+    }
+  }
+
+  /** The first one from a port on that no program listens on, and no stopped node has. */
+  static int freePort(int first, Set<Integer> taken) {
+    return IntStream.rangeClosed(first, 0xffff)
+        .filter(port -> !taken.contains(port) && isFree(port))
+        .findFirst()
+        .orElse(first);
+  }
+
+  private static boolean isFree(int port) {
+    try (ServerSocket socket = new ServerSocket(port)) {
+      return socket.isBound();
+    } catch (IOException e) {
+      return false;
     }
   }
 }

@@ -7,6 +7,7 @@ import dev.marmot.node.control.PaneClient;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -28,17 +29,20 @@ final class PaneOptions {
               + ". Prefix with https:// for TLS. May also precede the command.")
   private @Nullable String pane;
 
+  @Mixin ClusterOption cluster = new ClusterOption();
+
   PaneClient open(Environment environment) {
     Optional<String> given = address();
     String address = given.orElse(DEFAULT);
     InstalledNode installed = new InstalledNode(environment);
     boolean explicit = given.isPresent() && environment.authorization().isSet();
-    Map<String, String> local = explicit ? Map.of() : installed.options();
+
     try {
       Address node = Address.parse(address.replaceFirst("^https?://(.*?)/?$", "$1"));
-      // The local node's key goes to no other address.
-      if (!local.isEmpty()
-          && (given.isEmpty() || node.canonical().equals(InstalledNode.pane(local).canonical()))) {
+      // A local node's key goes to no other address.
+      Map<String, String> local =
+          given.isEmpty() ? installed.options() : explicit ? Map.of() : installed.optionsAt(node);
+      if (!local.isEmpty()) {
         return installed.open(local);
       }
       return PaneClient.open(

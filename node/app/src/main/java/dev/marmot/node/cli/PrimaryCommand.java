@@ -1,9 +1,12 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.control.PaneClient;
 import dev.marmot.proto.v1.CandidateStatus;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.MovePrimaryRequest;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
+import dev.marmot.proto.v1.TrialReply;
 import java.time.Duration;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -24,6 +27,7 @@ final class PrimaryCommand extends ReplyCommand {
   static CommandLine line(Environment environment) {
     return new CommandLine(new PrimaryCommand(environment))
         .addSubcommand("move", new MovePrimary(environment))
+        .addSubcommand("trial", new Trial(environment))
         .addSubcommand("keep-unsent", new KeepUnsent(environment));
   }
 
@@ -88,6 +92,43 @@ final class PrimaryCommand extends ReplyCommand {
       warn(reply.getWarningsList());
       tell(reply, words(reply));
       return ExitCode.OK;
+    }
+  }
+
+  /** {@code marmot primary trial}. */
+  @Command(
+      description =
+          "Tries the application on every server. Moves the primary through all of them and back, reports each outage, and exits with 5 if one cannot serve.",
+      mixinStandardHelpOptions = true)
+  private static final class Trial extends ReplyCommand {
+    private Trial(Environment environment) {
+      super(environment);
+    }
+
+    @Override
+    ExitCode run() throws InterruptedException {
+      TrialReply reply =
+          showing(
+              ControlGrpc.getTrialFailoverMethod(),
+              node ->
+                  node.change(
+                      PaneClient.READS_FILES,
+                      stub -> stub.trialFailover(PrimaryRequest.getDefaultInstance())));
+      TextTable table = new TextTable().row("NODE", "OUTAGE", "RESULT");
+      reply
+          .getStepsList()
+          .forEach(
+              step ->
+                  table.row(
+                      "n" + step.getNode(),
+                      "%.1f s".formatted(step.getOutageMillis() / 1e3),
+                      step.getProblem().isEmpty() ? "serves" : step.getProblem()));
+      StringBuilder text = new StringBuilder();
+      table.appendTo(text);
+      tell(reply, text.toString().stripTrailing());
+      return reply.getStepsList().stream().allMatch(step -> step.getProblem().isEmpty())
+          ? ExitCode.OK
+          : ExitCode.FINDINGS;
     }
   }
 

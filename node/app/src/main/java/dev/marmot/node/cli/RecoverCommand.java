@@ -55,6 +55,8 @@ final class RecoverCommand implements Callable<Integer> {
   @Option(names = "--yes", description = "Perform the recovery.")
   private boolean yes;
 
+  @Mixin ClusterOption cluster = new ClusterOption();
+
   RecoverCommand(Environment environment) {
     this.environment = environment;
   }
@@ -87,10 +89,10 @@ final class RecoverCommand implements Callable<Integer> {
       out.println("Nothing was changed. To go on, repeat the command with --yes.");
       return ExitCode.OK.number();
     }
-    String cluster = ForcedRecovery.run(directory, file);
+    String founded = ForcedRecovery.run(directory, file);
     out.println(
         "%s is the only member of cluster %s now. Start it as before; the others join it with"
-                .formatted(findings.self(), cluster)
+                .formatted(findings.self(), founded)
             + " --join, without their old raft directories.");
     return ExitCode.OK.number();
   }

@@ -4,6 +4,7 @@ import dev.marmot.directory.DirectoryDoctor;
 import dev.marmot.directory.Exclusions;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ConfigFile;
+import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
@@ -25,8 +26,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The steps that {@code init} and {@code join} share, in the order of its methods. Confined to the
@@ -52,7 +56,14 @@ final class ServerSetup {
     this.given = flags.read(environment);
     this.environment = environment;
     this.flags = flags;
-    this.state = StateDirectory.of(given).orElseGet(new InstalledNode(environment)::preferred);
+    this.state =
+        StateDirectory.of(given)
+            .orElseGet(
+                () ->
+                    new InstalledNode(environment)
+                        .preferred(
+                            Optional.ofNullable(given.get("cluster")).map(String::strip),
+                            flags.beside));
     this.stored = Files.exists(state.config()) ? InstalledNode.options(state) : Map.of();
     this.options = new TreeMap<>(stored);
     if (isRepeated() && !stored.containsKey(StateDirectory.OPTION)) {
@@ -92,8 +103,7 @@ final class ServerSetup {
   boolean isMoved() {
     return hasStarted()
         && given.containsKey("advertise")
-        && !OwnAddress.parse(
-                "advertise", given.get("advertise"), NodeConfigLoader.DEFAULT_BIND.port())
+        && !OwnAddress.parse("advertise", given.get("advertise"), raftPort(stored))
             .toString()
             .equals(stored.get("advertise"));
   }
@@ -119,7 +129,7 @@ final class ServerSetup {
   ControlException otherNode(String which) {
     return new ControlException(
         Kind.INVALID,
-        "%s belongs to %s; start that node with `marmot run`, or move the directory aside, or give another --state-dir"
+        "%s belongs to %s; start that node with `marmot run`, or move the directory aside, or give another --state-dir; a further application needs its own --cluster NAME"
             .formatted(state.path(), which));
   }
 
@@ -130,8 +140,9 @@ final class ServerSetup {
    * @return the address for the other nodes
    */
   Address check(Supplier<String> host) throws IOException {
-    Address advertise = OwnAddress.complete(options, host);
+    Address advertise = OwnAddress.complete(options, host, choosePorts());
     if (isWitness()
+        || options.containsKey(ExecConfig.USER)
         || options.containsKey(
             "data-dir")) { // the parent of a directory is seldom the application's
       options.putIfAbsent("raft-path", state.path().resolve("raft").toString());
@@ -144,11 +155,25 @@ final class ServerSetup {
               .formatted(state.path(), config.database()));
     }
     Optional<Path> data = config.witness() ? Optional.empty() : Optional.of(config.database());
+    Optional<String> application = Optional.ofNullable(options.get(ExecConfig.USER));
+    if (application.isPresent()) {
+      var unused = SystemdService.user(ExecConfig.USER, application.get());
+      if (!InstalledNode.isRoot() || (flags.user != null && !flags.user.equals("root"))) {
+        throw new ControlException(
+            Kind.INVALID,
+            "exec-user: needs a node that runs as root; run this command as root, without --user");
+      }
+    }
     if (flags.service) {
       service =
           Optional.of(
               SystemdService.plan(
-                  environment, state, Optional.ofNullable(flags.user), data, !flags.noStart));
+                  environment,
+                  state,
+                  application.map(any -> "root").or(() -> Optional.ofNullable(flags.user)),
+                  data,
+                  config.cluster(),
+                  !flags.noStart));
     }
     if (!flags.noStart
         && !(isRepeated() && service.filter(SystemdService::isInstalled).isPresent())) {
@@ -156,6 +181,37 @@ final class ServerSetup {
       OwnAddress.checkFree("bind-pane", config.pane().bind());
     }
     return advertise;
+  }
+
+  /**
+   * Gives a further cluster a free port for its control API, and returns the default one for Raft.
+   */
+  private int choosePorts() {
+    if (isRepeated() || !state.path().endsWith("marmot-" + options.get("cluster"))) {
+      return raftPort(stored);
+    }
+    Set<Integer> taken =
+        new InstalledNode(environment)
+            .all().stream()
+                .map(InstalledNode::options)
+                .flatMap(other -> Stream.of(raftPort(other), InstalledNode.pane(other).port()))
+                .collect(Collectors.toSet());
+    options.putIfAbsent(
+        "bind-pane",
+        "localhost:" + OwnAddress.freePort(NodeConfigLoader.DEFAULT_PANE.port() + 1, taken));
+    // The same port on all servers needs one rule in a firewall.
+    return OwnAddress.freePort(
+        options.containsKey("join")
+            ? Address.parse(options.get("join")).port()
+            : NodeConfigLoader.DEFAULT_BIND.port() + 1,
+        taken);
+  }
+
+  private static int raftPort(Map<String, String> options) {
+    int usual = NodeConfigLoader.DEFAULT_BIND.port();
+    return options.containsKey("bind")
+        ? OwnAddress.parse("bind", options.get("bind"), usual).port()
+        : usual;
   }
 
   /** The options as a node would read them, apart from its id and credentials. */
@@ -213,11 +269,24 @@ final class ServerSetup {
     create(state.path());
 
     if (options.containsKey("data-dir")) {
-      create(Path.of(options.get("data-dir")));
+      createForApplication(Path.of(options.get("data-dir")));
     }
     create(Restart.raftDirectory(options, Founder.NODE).resolveSibling(""));
     if (options.containsKey("db-path")) {
-      create(Path.of(options.get("db-path")).resolveSibling(""));
+      createForApplication(Path.of(options.get("db-path")).resolveSibling(""));
+    }
+  }
+
+  private void createForApplication(Path directory) throws IOException {
+    List<Path> missing =
+        Stream.iterate(directory, path -> !Files.exists(path), path -> path.resolveSibling(""))
+            .toList();
+    create(directory);
+    String user = options.get(ExecConfig.USER);
+    if (user != null) {
+      for (Path made : missing) {
+        Files.setOwner(made, SystemdService.user(ExecConfig.USER, user));
+      }
     }
   }
 
@@ -256,13 +325,9 @@ final class ServerSetup {
         .printf(
             "This is node %d at %s. Its configuration and credentials are in %s.%n",
             node.value(), options.get("advertise"), state.path());
-    if (!new InstalledNode(environment).find().equals(Optional.of(state))) {
-      environment
-          .out()
-          .println(
-              "For other commands to find it, set MARMOT_STATE_DIR="
-                  + JoinText.quoted(state.path().toString()));
-    }
+    new InstalledNode(environment)
+        .hint(state)
+        .ifPresent(how -> environment.out().println("For other commands to find it, " + how));
   }
 
   /**

@@ -25,7 +25,7 @@ final class SetupOptions {
   private static final String DECIDED =
       "node-id|bootstrap.*|join|follow|replace|adopt|seed-from|merge-into|tls-.*|insecure|cluster-secret-file";
 
-  private static final String SHOWN = "db-path|data-dir|state-dir|advertise|exec";
+  private static final String SHOWN = "db-path|data-dir|state-dir|advertise|exec|exec-user|cluster";
   private static final String PATHS =
       "db-path|data-dir|state-dir|raft-path|users-file|pane-.*|snapshot-key";
 
@@ -54,6 +54,12 @@ final class SetupOptions {
   @Option(names = "--no-start", description = "Only write the files.")
   boolean noStart;
 
+  @Option(
+      names = "--beside",
+      description =
+          "Name the state directory and the unit after --cluster, and choose free ports. That is the default beside another cluster.")
+  boolean beside;
+
   /** Adds the options of {@code run}, most of them hidden. */
   static CommandSpec describe(Object command) {
     CommandSpec spec = CommandSpec.forAnnotatedObject(command);
@@ -65,7 +71,8 @@ final class SetupOptions {
     Set<String> names = NodeOptions.names();
     for (NodeOptions.Option option : NodeOptions.all()) {
       String name = option.name();
-      if ((names.contains(name) && !name.matches(DECIDED)) || name.equals(NodeOptions.CONFIG)) {
+      if ((names.contains(name) && !name.matches(DECIDED) && spec.findOption("--" + name) == null)
+          || name.equals(NodeOptions.CONFIG)) {
         OptionSpec.Builder one =
             option.isFlag()
                 ? OptionSpec.builder("--" + name).type(boolean.class)

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** A node's status for a person. Pure functions. */
@@ -35,6 +36,7 @@ final class StatusTable {
         new TextTable().row("  version", status.getVersion()).row("  format", format(status));
     if (status.hasToleratedFailures()) {
       facts.row("  tolerates", tolerance(status));
+      untried(status).ifPresent(nodes -> facts.row("  untried", nodes));
     }
     if (status.getMembersList().stream()
         .anyMatch(member -> member.getNode() == status.getNode() && member.getWitness())) {
@@ -68,6 +70,17 @@ final class StatusTable {
       text.append("\nlast error: ").append(status.getLastError());
     }
     return text.toString().stripTrailing();
+  }
+
+  /** A quorum does not show that a standby could serve. */
+  private static Optional<String> untried(StatusReply status) {
+    return status.getMembersList().stream()
+        .filter(member -> member.getSummary().getApplicationUntried())
+        .map(member -> "n" + member.getNode())
+        .reduce((one, other) -> one + ", " + other)
+        .map(
+            nodes ->
+                "the application has never run on " + nodes + "; `marmot primary trial` tries it");
   }
 
   /** Completes "The cluster tolerates". */

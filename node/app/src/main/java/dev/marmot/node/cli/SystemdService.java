@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -8,6 +9,7 @@ import dev.marmot.node.text.TextFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -27,11 +30,16 @@ import java.util.stream.Stream;
  * Installs and starts the unit of {@code --service}. Immutable.
  *
  * @param owner the user of a system unit; empty for a user unit
+ * @param unit its name, without the suffix
  */
 record SystemdService(
-    Environment environment, StateDirectory state, Optional<UserPrincipal> owner, Path launcher) {
-  private static final String UNIT = "marmot.service";
-  private static final Path SYSTEM_UNIT = Path.of("/etc/systemd/system", UNIT);
+    Environment environment,
+    StateDirectory state,
+    Optional<UserPrincipal> owner,
+    Path launcher,
+    String unit) {
+  private static final String FIRST_UNIT = "marmot";
+  private static final String SUFFIX = ".service";
 
   /**
    * Checks that the service can be installed; changes nothing.
@@ -43,6 +51,7 @@ record SystemdService(
       StateDirectory state,
       Optional<String> user,
       Optional<Path> data,
+      String cluster,
       boolean starts)
       throws IOException {
     Path launcher =
@@ -52,15 +61,25 @@ record SystemdService(
                     .orElseThrow(() -> invalid("needs the launcher; run bin/marmot, not the jar")))
             .toAbsolutePath()
             .normalize();
+    String own = FIRST_UNIT + "-" + cluster;
+    boolean further =
+        state.path().endsWith(own)
+            || (!cluster.equals(NodeConfigLoader.DEFAULT_CLUSTER)
+                && Files.exists(
+                    units(environment, InstalledNode.isRoot()).resolve(FIRST_UNIT + SUFFIX)));
     SystemdService service =
         new SystemdService(
             environment,
             state,
             InstalledNode.isRoot() ? Optional.of(owner(state, user, data)) : Optional.empty(),
-            launcher);
+            launcher,
+            installed(environment, state)
+                .map(SystemdService::unit)
+                .orElse(further ? own : FIRST_UNIT));
     if (service.isInstalled() && !runs(service.file(), state)) {
       throw invalid(
-          service.file() + " exists, and does not run this node; disable and remove it first");
+          service.file()
+              + " exists, and does not run this node; give this cluster a name with --cluster, or disable and remove that unit first");
     }
     service.checkOwner();
     if (starts) {
@@ -87,18 +106,7 @@ record SystemdService(
   private static UserPrincipal owner(
       StateDirectory state, Optional<String> user, Optional<Path> data) throws IOException {
     if (user.isPresent()) {
-      try {
-        return state
-            .path()
-            .getFileSystem()
-            .getUserPrincipalLookupService()
-            .lookupPrincipalByName(user.get().strip());
-      } catch (UserPrincipalNotFoundException e) {
-        throw new ControlException(
-            Kind.INVALID,
-            "user: does not exist; create it with useradd (got " + user.get() + ")",
-            e);
-      }
+      return user("user", user.get());
     }
     for (Path path :
         Stream.concat(
@@ -111,6 +119,17 @@ record SystemdService(
     }
     throw invalid(
         "needs --user, because the data is missing or belongs to root; name the application's user, or root");
+  }
+
+  static UserPrincipal user(String option, String name) throws IOException {
+    try {
+      return FileSystems.getDefault()
+          .getUserPrincipalLookupService()
+          .lookupPrincipalByName(name.strip());
+    } catch (UserPrincipalNotFoundException e) {
+      throw new ControlException(
+          Kind.INVALID, option + ": does not exist; create it with useradd (got " + name + ")", e);
+    }
   }
 
   /**
@@ -134,19 +153,38 @@ record SystemdService(
   /** The service that runs a node. */
   static Optional<SystemdService> installed(Environment environment, StateDirectory state)
       throws IOException {
-    boolean system = runs(SYSTEM_UNIT, state);
-    return system || runs(userUnit(environment), state)
-        ? Optional.of(
-            new SystemdService(
-                environment,
-                state,
-                system ? Optional.of(Files.getOwner(state.path())) : Optional.empty(),
-                Path.of(environment.variable("MARMOT_LAUNCHER").orElse("marmot"))))
-        : Optional.empty();
+    for (boolean system : List.of(true, false)) {
+      Path folder = units(environment, system);
+      for (String file : Objects.requireNonNullElse(folder.toFile().list(), new String[0])) {
+        if (file.startsWith(FIRST_UNIT)
+            && file.endsWith(SUFFIX)
+            && runs(folder.resolve(file), state)
+            && Files.exists(state.path())) {
+          return Optional.of(
+              new SystemdService(
+                  environment,
+                  state,
+                  system ? Optional.of(Files.getOwner(state.path())) : Optional.empty(),
+                  Path.of(environment.variable("MARMOT_LAUNCHER").orElse("marmot")),
+                  file.substring(0, file.length() - SUFFIX.length())));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Stops it, and deletes its unit. Overrides of {@code systemctl edit} stay, since they may have
+   * credentials.
+   */
+  void remove() throws IOException {
+    var unused = systemctl("disable", "--now", unit + SUFFIX);
+    Files.delete(file());
+    var unusedReload = systemctl("daemon-reload");
   }
 
   void stop() {
-    var unused = systemctl("stop", UNIT);
+    var unused = systemctl("stop", unit + SUFFIX);
   }
 
   /** Has root run Marmot as the user of a system unit, and returns the output. */
@@ -162,17 +200,18 @@ record SystemdService(
     return Files.isReadable(unit) && TextFiles.read(unit).contains(SystemdUnit.signature(state));
   }
 
-  private static Path userUnit(Environment environment) {
-    return Path.of(
-        environment
-            .variable("XDG_CONFIG_HOME")
-            .orElse(environment.variable("HOME").orElse("") + "/.config"),
-        "systemd/user",
-        UNIT);
+  private static Path units(Environment environment, boolean system) {
+    return system
+        ? Path.of("/etc/systemd/system")
+        : Path.of(
+            environment
+                .variable("XDG_CONFIG_HOME")
+                .orElse(environment.variable("HOME").orElse("") + "/.config"),
+            "systemd/user");
   }
 
-  private Path file() {
-    return owner.isPresent() ? SYSTEM_UNIT : userUnit(environment);
+  Path file() {
+    return units(environment, owner.isPresent()).resolve(unit + SUFFIX);
   }
 
   boolean isInstalled() {
@@ -216,18 +255,18 @@ record SystemdService(
   }
 
   String startCommand() {
-    return "systemctl %senable --now marmot".formatted(owner.isPresent() ? "" : "--user ");
+    return "systemctl %senable --now %s".formatted(owner.isPresent() ? "" : "--user ", unit);
   }
 
   private String logCommand() {
-    return "journalctl %s-u marmot".formatted(owner.isPresent() ? "" : "--user ");
+    return "journalctl %s-u %s".formatted(owner.isPresent() ? "" : "--user ", unit);
   }
 
   /** Starts it now and at boot. A running node restarts only if its options have changed. */
   void start(boolean changed) {
     var unusedReload = systemctl("daemon-reload");
-    var unusedEnable = systemctl("enable", UNIT);
-    var unusedStart = systemctl(changed ? "restart" : "start", UNIT);
+    var unusedEnable = systemctl("enable", unit + SUFFIX);
+    var unusedStart = systemctl(changed ? "restart" : "start", unit + SUFFIX);
     if (owner.isEmpty()) {
       try {
         var unused = execute(List.of("loginctl", "--no-ask-password", "enable-linger"));
@@ -242,7 +281,8 @@ record SystemdService(
   }
 
   void checkRunning() {
-    if (!systemctl("show", "--property=SubState", "--value", UNIT).matches("running|start.*")) {
+    if (!systemctl("show", "--property=SubState", "--value", unit + SUFFIX)
+        .matches("running|start.*")) {
       throw new ControlException(
           Kind.FAILED,
           "the node has exited; `%s` says why; fix that, and repeat this command"

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -35,13 +36,6 @@ record SystemdUnit(
   private static final String SANDBOX = "\n# The service shares";
   private static final int FIRST_OPEN_PORT = 1024;
   private static final int HANDOVER_SECONDS = 25;
-
-  /**
-   * Lets the application change its user, and Marmot then signal it and find its mapped files.
-   * Repeated lines add up.
-   */
-  private static final String OTHER_USERS =
-      "CapabilityBoundingSet=CAP_KILL CAP_SETGID CAP_SETUID CAP_SYS_PTRACE";
 
   /** The line by which a unit is known to run the node of this directory. */
   static String signature(StateDirectory state) {
@@ -62,40 +56,53 @@ record SystemdUnit(
     own.add("ExecStart=" + quoted(launcher.toString()) + " run");
     if (user.isPresent()) {
       own.add("EnvironmentFile=-/etc/marmot/environment");
-      if (user.get().equals("root") && options.containsKey(ExecConfig.OPTION)) {
-        own.add(OTHER_USERS);
+      if (options.containsKey("data-dir")) {
+        own.add("LimitRTPRIO=1"); // for the thread that opens short-lived journals
       }
       String proxy = options.get("proxy");
       if (proxy != null && Address.parse(proxy.strip()).port() < FIRST_OPEN_PORT) {
         own.add("AmbientCapabilities=CAP_NET_BIND_SERVICE");
       }
-      Stream.of("db-path", "data-dir", "raft-path", StateDirectory.OPTION)
-          .filter(options::containsKey)
-          .map(
-              name ->
-                  name.equals("db-path")
-                      ? Path.of(options.get(name)).resolveSibling("")
-                      : Path.of(options.get(name)))
+      folders(options)
+          .filter(path -> !options.containsKey(ExecConfig.OPTION))
           .filter(
               path ->
                   path.startsWith("/usr")
                       || path.startsWith("/etc")) // ProtectSystem makes these read-only
           .forEach(path -> own.add("ReadWritePaths=" + quoted(path.toString())));
     }
-    // A user's manager can set up none of the sandbox.
-    String template =
-        user.isPresent()
-            ? packaged
-            : packaged
-                    .substring(0, packaged.indexOf(SANDBOX))
-                    .replaceAll("(?m)^.*network-online.*\n", "")
-                + "\n[Install]\nWantedBy=default.target\n";
+
     return "# Written by `marmot init` or `marmot join`. Make changes with `systemctl edit`.\n"
-        + template
+        + template(packaged, options)
             .replaceFirst("TimeoutStopSec=[0-9]+", "TimeoutStopSec=" + stopSeconds(options))
             .replaceFirst(
                 "(?s)# Must be the owner.*?ExecStart=[^\n]*",
                 Matcher.quoteReplacement(String.join("\n", own)));
+  }
+
+  /** The application would inherit the sandbox, and a user's manager can set up none of it. */
+  private String template(String packaged, Map<String, String> options) {
+    String open = packaged.substring(0, packaged.indexOf(SANDBOX)) + "\n[Install]\nWantedBy=";
+    if (user.isEmpty()) {
+      return open.replaceAll("(?m)^.*network-online.*\n", "") + "default.target\n";
+    }
+    String mounts =
+        folders(options)
+            .map(path -> "RequiresMountsFor=" + quoted(path.toString()) + "\n")
+            .collect(Collectors.joining());
+    return (options.containsKey(ExecConfig.OPTION) ? open + "multi-user.target\n" : packaged)
+        .replace("\n[Service]\n", mounts + "\n[Service]\n");
+  }
+
+  /** Those that the node writes. */
+  private static Stream<Path> folders(Map<String, String> options) {
+    return Stream.of("db-path", "data-dir", "raft-path", StateDirectory.OPTION)
+        .filter(options::containsKey)
+        .map(
+            name ->
+                name.equals("db-path")
+                    ? Path.of(options.get(name)).resolveSibling("")
+                    : Path.of(options.get(name)));
   }
 
   /** The application's time to exit, and the node's to hand over. */

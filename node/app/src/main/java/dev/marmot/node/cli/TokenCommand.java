@@ -1,6 +1,8 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.config.StateDirectory;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.proto.v1.CreateTokenReply;
 import dev.marmot.proto.v1.CreateTokenRequest;
@@ -37,6 +39,12 @@ final class TokenCommand {
         description = "Validity, from 1s to 365d; default 24h.")
     private String ttl = "24h";
 
+    @Option(
+        names = "--witness",
+        description =
+            "Admit only a witness, which gets neither the CA's key nor a copy of the data.")
+    private boolean witness;
+
     CreateToken(Environment environment) {
       super(environment);
       this.environment = environment;
@@ -46,9 +54,15 @@ final class TokenCommand {
     ExitCode run() {
       CreateTokenRequest request =
           CreateTokenRequest.newBuilder()
+              .setWitness(witness)
               .setTtlMillis(Numbers.duration("ttl", ttl).toMillis())
               .build();
       CreateTokenReply reply = node().change(stub -> stub.createToken(request));
+      if (reply.getWitness() != witness) {
+        throw new ControlException(
+            Kind.FAILED,
+            "cannot create a token for a witness: the node runs an older version; restart it");
+      }
       Map<String, String> local = new InstalledNode(environment).options();
       Map<String, String> options =
           reply.getServersList().contains(local.getOrDefault("advertise", "")) ? local : Map.of();
@@ -61,7 +75,11 @@ final class TokenCommand {
           String.join(
                   "\n",
                   JoinText.of(
-                      JoinToken.parse(reply.getToken()), reply.getServersList(), options, service))
+                      JoinToken.parse(reply.getToken()),
+                      reply.getServersList(),
+                      options,
+                      service,
+                      witness))
               .strip());
       return ExitCode.OK;
     }
@@ -86,7 +104,9 @@ final class TokenCommand {
                   table.row(
                       token.getId(),
                       RowText.time(token.getExpiresMillis()),
-                      token.getRevoked() ? "revoked" : "valid"));
+                      token.getRevoked()
+                          ? "revoked"
+                          : token.getWitness() ? "valid for a witness" : "valid"));
       StringBuilder text = new StringBuilder();
       table.appendTo(text);
       tell(reply, text.toString().stripTrailing());

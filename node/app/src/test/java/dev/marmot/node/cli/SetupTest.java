@@ -3,6 +3,7 @@ package dev.marmot.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.LocalPorts;
@@ -13,20 +14,28 @@ import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.join.Restart;
+import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.node.trust.KeyedCertificate;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.ratis.peer.PeerClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -362,11 +371,95 @@ class SetupTest {
     }
   }
 
+  @Test
+  void witnessToken_yieldsNoKey_andARotationLocksFormerCertificatesOut() throws Exception {
+    assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"))).isZero();
+    JoinToken first = printedToken();
+    String path = "--db-path=" + directory.resolve("data/app.db");
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    RunningNode node = Node.start(config, progress -> {});
+    PaneServer pane = PaneServer.open("n1", config.pane(), node.control());
+    try (node;
+        pane) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      assertThat(marmot("a", "token", "create", "--witness")).isZero();
+      String limited = printedToken().reveal();
+      assertThat(join("b", limited, path)).isOne();
+      assertThat(output.toString()).contains("admits only a witness");
+      assertThat(join("b", limited, "--witness")).as("%s", output).isZero();
+      assertThat(state("b").authorityKey()).doesNotExist();
+      assertThat(askForSnapshot("b")).contains("does not allow snapshot");
+      assertThat(join("c", first.reveal(), path)).isZero();
+      assertThat(askForSnapshot("c")).isEqualTo("answered");
+
+      assertThat(marmot("a", "certs", "rotate")).as("%s", output).isZero();
+
+      Files.writeString(
+          state("c").certificates().authority(),
+          Files.readString(state("a").certificates().authority()),
+          StandardOpenOption.APPEND);
+      assertThat(askForSnapshot("c")).isNotEqualTo("answered");
+      assertRefuses(first, "the token was not sent");
+      assertThat(marmot("a", "token", "create")).isZero();
+      assertThat(join("e", printedToken().reveal(), path)).as("%s", output).isZero();
+      assertThat(askForSnapshot("e")).isEqualTo("answered");
+    }
+  }
+
+  private String askForSnapshot(String server) {
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state(server)), Map.of());
+    try (PeerClient client =
+        new PeerClient(
+            config.self(), config.security().trust(), ports.raft(1).host(), ports.raft(1).port())) {
+      return client
+          .call("snapshot", ByteString.EMPTY, Duration.ofSeconds(30))
+          .handle((reply, failure) -> failure == null ? "answered" : Failures.reason(failure))
+          .toCompletableFuture()
+          .join();
+    }
+  }
+
+  @Test
+  void witnessWhoseCertificateHasExpired_waitsForAServer_evenWithoutAQuorum() throws Exception {
+    assertThat(init(database("CREATE TABLE t(k TEXT PRIMARY KEY)"))).isZero();
+    NodeConfig server = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(server, progress -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      assertThat(join("b", printedToken().reveal(), "--witness")).isZero();
+      try (RunningNode witness =
+          Node.start(
+              NodeConfigLoader.load(InstalledNode.options(state("b")), Map.of()), progress -> {})) {
+        witness.control().awaitReady(Duration.ofSeconds(60));
+      }
+    }
+    Path file = state("b").certificate(new NodeId(2));
+    Files.writeString(
+        file,
+        state("a")
+            .certificates()
+            .renewed(
+                Authorities.certificates(Files.readString(file)).get(0), Duration.ofMinutes(-1)));
+    FutureTask<Map<String, String>> start =
+        new FutureTask<>(() -> Restart.prepare(InstalledNode.options(state("b"))));
+    JobThread.daemon("witness", start).start();
+    RunningNode running = Node.start(server, progress -> {});
+    try (running) {
+      assertThat(
+              NodeConfigLoader.load(start.get(60, TimeUnit.SECONDS), Map.of())
+                  .certificates()
+                  .get("tls-cert"))
+          .isAfter(Instant.now());
+    }
+  }
+
   private void assertAdmits(JoinToken token) throws IOException {
     assertThat(join("b", token.reveal())).isEqualTo(2);
     assertThat(output.toString()).contains("without --db-path");
     String path = "--db-path=" + directory.resolve("data/app.db");
-    assertThat(join("b", token.reveal(), path)).as("%s", output).isZero();
+    Path own = Files.createFile(directory.resolve("own.db"));
+    assertThat(marmot("b", "sql", own.toString(), "CREATE TABLE t AS SELECT 1")).isZero();
+    assertThat(join("b", token.reveal(), own.toString())).as("%s", output).isZero();
+    assertThat(output.toString()).contains("Joining replaces it", "the cluster is empty");
     Files.delete(state("b").config());
     assertThat(join("c", token.reveal(), path, "--witness")).as("%s", output).isZero();
     assertThat(join("b", token.reveal(), path)).as("%s", output).isZero();
@@ -411,16 +504,16 @@ class SetupTest {
   }
 
   @Test
-  void unit_allowsChangingTheUserOnlyToAnApplicationOfRoot() throws IOException {
-    String line = "\nCapabilityBoundingSet=CAP_KILL CAP_SETGID CAP_SETUID";
-    StateDirectory state = new StateDirectory(directory);
-    SystemdUnit root =
-        new SystemdUnit(Path.of("/m"), state, Optional.of("root"), directory, Map.of());
-    SystemdUnit shop =
-        new SystemdUnit(Path.of("/m"), state, Optional.of("shop"), directory, Map.of());
-    assertThat(root.text(Map.of("exec", "nginx"))).contains(line);
-    assertThat(root.text(Map.of())).doesNotContain(line);
-    assertThat(shop.text(Map.of("exec", "nginx"))).doesNotContain(line);
+  void unit_waitsForItsMounts_andHasASandboxOnlyWithoutAnApplication() throws IOException {
+    SystemdUnit unit =
+        new SystemdUnit(
+            Path.of("/m"), new StateDirectory(directory), Optional.of("shop"), directory, Map.of());
+    assertThat(unit.text(Map.of("exec", "nginx", "data-dir", "/mnt/my shop")))
+        .containsSubsequence(
+            "\nRequiresMountsFor=\"/mnt/my shop\"\n", "[Service]", "WantedBy=multi-user.target")
+        .doesNotContain("Capabilit", "NoNewPrivileges", "Protect", "Private", "Restrict");
+    assertThat(unit.text(Map.of("db-path", "/mnt/a.db")))
+        .contains("RequiresMountsFor=\"/mnt\"", "\nNoNewPrivileges=yes");
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * The application that this node supervises. Immutable.
@@ -26,6 +27,9 @@ public record ExecConfig(
     Optional<String> release) {
   /** The option that holds the command. */
   public static final String OPTION = "exec";
+
+  /** The option that names the application's user. */
+  public static final String USER = "exec-user";
 
   /** How long a healthy application may take to exit at a handover or shutdown. */
   public static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
@@ -79,6 +83,11 @@ public record ExecConfig(
         "exec-release",
         "NAME",
         "Version of the application. With a new one the node takes over, and is ready once it is healthy.");
+    NodeOptions.value(
+        spec,
+        USER,
+        "NAME",
+        "Run the application as this user, who cannot read Marmot's keys. Marmot then runs as root.");
     HealthConfig.describe(spec);
   }
 
@@ -102,9 +111,32 @@ public record ExecConfig(
     if (stop.filter(text -> text.indexOf(0) >= 0).isPresent()) {
       values.fault(STOP, "must be a command line, such as 'docker stop wiki'", "");
     }
+    Optional<String> user = values.read(USER, ExecConfig::user);
+    if (user.isPresent() && command.isEmpty()) {
+      values.fault(USER, "needs --exec", user.get());
+    }
+    UnaryOperator<String> asUser = text -> user.map(name -> as(name, text)).orElse(text);
     return command
         .map(text -> before.map(first -> bash(first) + " && exec " + bash(text)).orElse(text))
-        .map(text -> new ExecConfig(text, stop, grace, passed, health, release));
+        .map(
+            text ->
+                new ExecConfig(
+                    asUser.apply(text), stop.map(asUser), grace, passed, health, release));
+  }
+
+  private static String user(String name) {
+    if (!name.matches("[A-Za-z_][\\w.-]*")) {
+      throw new IllegalArgumentException("must be the name of a user");
+    }
+    return name;
+  }
+
+  /**
+   * Unlike su and runuser, setpriv leaves no process between Marmot's signals and the application.
+   */
+  private static String as(String user, String command) {
+    return "HOME=~%1$s USER=%1$s LOGNAME=%1$s exec setpriv --reuid=%1$s --regid=\"$(id -g %1$s)\" --init-groups --inh-caps=-all %2$s"
+        .formatted(user, bash(command));
   }
 
   private static String bash(String command) {

@@ -5,7 +5,9 @@ import dev.marmot.node.units.Sizes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,15 +22,21 @@ public record ProxyConfig(
   private static final Duration DEFAULT_HOLD = Duration.ofSeconds(15);
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration LONGEST = Duration.ofHours(24);
-  private static final int DEFAULT_CONNECTIONS = 1024;
+  private static final int DEFAULT_CONNECTIONS = 10_240;
+  private static final int DEFAULT_TRANSFERS = 1024;
   private static final int MOST_CONNECTIONS = 100_000;
 
   /**
    * Which requests need the primary. Immutable.
    *
    * @param forwardAll the application runs only on the primary
+   * @param upgrades the protocols besides WebSocket that pass, in lower case
    */
-  public record Routing(boolean forwardAll, List<Pattern> writePaths, List<Pattern> readPaths) {}
+  public record Routing(
+      boolean forwardAll,
+      List<Pattern> writePaths,
+      List<Pattern> readPaths,
+      List<String> upgrades) {}
 
   /**
    * Time-outs and limits. Immutable.
@@ -37,9 +45,20 @@ public record ProxyConfig(
    * @param handover how much longer a request waits while the primary's application exits, and a
    *     response behind a large change
    * @param timeout of a connection on which nothing is sent
+   * @param connections as the operator has limited them
    */
   public record Bounds(
-      Duration hold, Duration handover, Duration timeout, long bodyBytes, int connections) {}
+      Duration hold, Duration handover, Duration timeout, long bodyBytes, OptionalInt connections) {
+    /** How many clients may have an open request. */
+    public int clients() {
+      return connections.orElse(DEFAULT_CONNECTIONS);
+    }
+
+    /** How many of these may hold buffers, which an idle stream does not. */
+    public int transfers() {
+      return connections.orElse(DEFAULT_TRANSFERS);
+    }
+  }
 
   static void describe(List<NodeOptions.Option> spec) {
     NodeOptions.value(spec, "proxy", "HOST:PORT", "Listen address of the HTTP proxy.");
@@ -65,7 +84,16 @@ public record ProxyConfig(
         spec,
         "proxy-max-connections",
         "N",
-        "Client connection limit; default " + DEFAULT_CONNECTIONS + ".");
+        "Client connection limit; default "
+            + DEFAULT_CONNECTIONS
+            + ", of which "
+            + DEFAULT_TRANSFERS
+            + " may transfer data at once.");
+    NodeOptions.values(
+        spec,
+        "proxy-upgrades",
+        "PROTOCOL,...",
+        "Protocol upgrades that pass besides WebSocket, such as tailscale-control-protocol.");
   }
 
   static Optional<ProxyConfig> read(ConfigValues values) {
@@ -94,7 +122,8 @@ public record ProxyConfig(
                 .map("all"::equals)
                 .orElse(values.given("exec").isPresent()),
             values.list("proxy-write-paths", ProxyConfig::path),
-            values.list("proxy-read-paths", ProxyConfig::path));
+            values.list("proxy-read-paths", ProxyConfig::path),
+            values.list("proxy-upgrades", ProxyConfig::protocol));
     Optional<Duration> hold = values.read("proxy-hold", ProxyConfig::time);
     Duration timeout = values.read("proxy-timeout", ProxyConfig::time).orElse(DEFAULT_TIMEOUT);
     Bounds bounds =
@@ -103,7 +132,11 @@ public record ProxyConfig(
             hold.isPresent() ? Duration.ZERO : timeout,
             timeout,
             values.read("proxy-max-body", Sizes::parse).orElse(Long.MAX_VALUE),
-            values.number("proxy-max-connections", DEFAULT_CONNECTIONS, 1, MOST_CONNECTIONS));
+            values.given("proxy-max-connections").isEmpty()
+                ? OptionalInt.empty()
+                : OptionalInt.of(
+                    values.number(
+                        "proxy-max-connections", DEFAULT_CONNECTIONS, 1, MOST_CONNECTIONS)));
     List<Subnet> trusted = values.list("proxy-trust", Subnet::parse);
     return listen.flatMap(
         from -> application.map(to -> new ProxyConfig(from, to, routing, bounds, trusted)));
@@ -137,6 +170,14 @@ public record ProxyConfig(
     return Pattern.compile(
         Stream.of(glob.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")),
         Pattern.DOTALL);
+  }
+
+  private static String protocol(String name) {
+    if (!name.matches("[\\w.+-]+(/[\\w.+-]+)?") || name.matches("(?i)h2c?|(http|tls)(/.*)?")) {
+      throw new IllegalArgumentException(
+          "must be names from an Upgrade header, but not h2c, HTTP or TLS, whose requests the proxy could not examine");
+    }
+    return name.toLowerCase(Locale.ROOT);
   }
 
   private static Duration time(String text) {

@@ -132,7 +132,7 @@ public record StateDirectory(Path path) {
   public static boolean isOwn(Path entry) {
     return String.valueOf(entry.getFileName())
         .matches(
-            "(marmot\\.yaml|auth-key|registry|replacing|servers|raft|(ca|node|node-[0-9]+)\\.(crt|key|pub))(\\.tmp)?");
+            "(marmot\\.yaml|auth-key|registry|replacing|servers|raft|next-ca|(ca|node|node-[0-9]+)\\.(crt|key|pub))(\\.tmp)?");
   }
 
   /** Replaces one of its files atomically. */

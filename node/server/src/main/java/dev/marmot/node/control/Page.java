@@ -34,7 +34,8 @@ final class Page {
                 "/lib/hooks.js", new PageFile("lib/hooks.umd.js", SCRIPT),
                 "/lib/uplot.js", new PageFile("lib/uPlot.iife.min.js", SCRIPT),
                 "/lib/uplot.css", new PageFile("lib/uPlot.min.css", STYLE)));
-    for (String module : List.of("app", "api", "text", "health", "cluster", "charts", "data")) {
+    for (String module :
+        List.of("app", "api", "text", "health", "cluster", "charts", "data", "directory")) {
       files.put("/" + module + ".js", new PageFile(module + ".js", SCRIPT));
     }
     return Map.copyOf(files);

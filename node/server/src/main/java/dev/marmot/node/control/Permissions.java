@@ -42,6 +42,7 @@ final class Permissions {
           "ApplySchema",
           "Move",
           "MovePrimary",
+          "TrialFailover",
           "Drain",
           "Rebalance",
           "Verify",

@@ -8,6 +8,7 @@ import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.proxy.Upstream;
 import dev.marmot.node.runtime.Signals;
 import dev.marmot.proto.v1.ApplicationLine;
+import dev.marmot.proto.v1.ApplicationReport;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,10 @@ public final class Supervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Supervisor.class);
   private static final long TICK_MILLIS = 100;
   private static final Duration USUAL_START = Duration.ofSeconds(30);
+
+  /** A command that is missing exits sooner. */
+  private static final Duration REAL_RUN = Duration.ofMillis(500);
+
   private static final Duration PORT_ABSENCE = Duration.ofSeconds(10);
   private static final Duration LAST_PROBE = Duration.ofSeconds(2);
   private static final Duration BAD_STOP_SHOWN = Duration.ofHours(1);
@@ -55,6 +61,8 @@ public final class Supervisor implements AutoCloseable {
   private volatile Duration healthyFor = Duration.ZERO;
   private volatile BooleanSupplier onTrial = () -> false;
   private volatile String stopSignal = "TERM";
+  private volatile Runnable onFirstRun = () -> {};
+  private final AtomicLong failures = new AtomicLong();
   private volatile boolean closed;
   private volatile boolean ended;
 
@@ -130,6 +138,19 @@ public final class Supervisor implements AutoCloseable {
   /** While this holds, another node takes over after the first failure. */
   void onTrialIf(BooleanSupplier untried) {
     onTrial = untried;
+  }
+
+  /** Calls back once, when the application has been healthy. */
+  public void onFirstRun(Runnable action) {
+    onFirstRun = action;
+  }
+
+  /** For the other servers. */
+  public ApplicationReport.Builder report() {
+    return ApplicationReport.newBuilder()
+        .setFailures(failures.get())
+        .setState(state.name())
+        .setLastFailure(Objects.requireNonNullElse(warning, ""));
   }
 
   /** Starts the application as soon as this node serves. */
@@ -291,8 +312,9 @@ public final class Supervisor implements AutoCloseable {
       stop("maintenance", true);
     }
     nextStart = System.nanoTime();
-    halts.removeAll(asked);
+
     asked.forEach(halt -> halt.complete(new StepWarnings(stopWarnings)));
+    halts.removeIf(CompletableFuture::isDone);
   }
 
   /**
@@ -360,6 +382,11 @@ public final class Supervisor implements AutoCloseable {
       state = healthy ? State.HEALTHY : late ? State.UNHEALTHY : State.STARTING;
       healthyFor = health.map(HealthCheck::healthyFor).orElseGet(current::age);
       policy.running(healthyFor);
+      if (healthy && current.age().compareTo(REAL_RUN) > 0) {
+        Runnable first = onFirstRun;
+        onFirstRun = () -> {};
+        first.run();
+      }
       if (policy.failures() == 0) {
         warning = null;
       }
@@ -457,6 +484,7 @@ public final class Supervisor implements AutoCloseable {
     log.atWarn().addKeyValue("restartMillis", delay.toMillis()).log(text);
     warning = text;
     meters.failed();
+    failures.incrementAndGet();
     nextStart = System.nanoTime() + delay.toNanos();
     warnUntil = System.nanoTime() + policy.absence().toNanos();
     if ((policy.shouldStepDown() || onTrial.getAsBoolean())

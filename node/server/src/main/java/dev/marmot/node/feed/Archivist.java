@@ -52,6 +52,10 @@ final class Archivist {
     this.saver = saver;
   }
 
+  long snapshotMillis() {
+    return owner.snapshotMillis();
+  }
+
   Stream<String> warnings() {
     return owner.warnings();
   }

@@ -57,6 +57,11 @@ public final class DirectoryArchive implements AutoCloseable {
     return Archivist.saveAnywhere(request, saver, archivist);
   }
 
+  /** Of the newest backup that this node has saved, or seen in the store; 0 for none. */
+  public long backupMillis() {
+    return Math.max(saver.savedMillis(), archivist.map(Archivist::snapshotMillis).orElse(0L));
+  }
+
   /** How far the store is. */
   public SinksReply status() {
     return SinksHandler.show(cuts, duties);

@@ -27,6 +27,7 @@ final class StoreOwner {
   private final Archive archive;
   private final SinkBook book;
   private volatile List<String> others = List.of();
+  private volatile long snapshotMillis;
   private Optional<StoreHead> head = Optional.empty();
   private Instant lookAt = Instant.MIN;
   private Duration lookEvery;
@@ -63,6 +64,11 @@ final class StoreOwner {
     lookAt = Instant.now().plus(lookEvery);
     Holdings holdings = archive.holdings();
     String own = book.history();
+    snapshotMillis =
+        holdings
+            .newest(it -> it.history().equals(own))
+            .map(it -> it.time().toEpochMilli())
+            .orElse(0L);
     others =
         holdings.histories().contains(own)
             ? holdings.current(holdings.histories()).stream()
@@ -99,5 +105,10 @@ final class StoreOwner {
         .map(
             "the snapshot store also has the history %s of another cluster, so a new cluster has to name the one to restore; give each cluster its own store, and delete that folder when it is not needed"
                 ::formatted);
+  }
+
+  /** Of this cluster's newest snapshot at the last look; 0 for none. */
+  long snapshotMillis() {
+    return snapshotMillis;
   }
 }

@@ -25,8 +25,15 @@ final class MemberSamples {
 
   private record Sample(long nanos, Map<Integer, Point> nodes) {}
 
-  private record Point(double p50, double p99, double applied, double captured) {
-    static final Point ABSENT = new Point(NONE, NONE, NONE, NONE);
+  private record Point(
+      double p50,
+      double p99,
+      double applied,
+      double captured,
+      double confirm,
+      double bytes,
+      double missing) {
+    static final Point ABSENT = new Point(NONE, NONE, NONE, NONE, NONE, NONE, NONE);
   }
 
   /** Adds a sample at a time of {@link System#nanoTime}. */
@@ -60,7 +67,12 @@ final class MemberSamples {
         lag(now.getDelayMedianMillis()),
         lag(now.getDelay99Millis()),
         rate(now.getAppliedRows() - before.getAppliedRows(), millis),
-        rate(now.getCapturedRows() - before.getCapturedRows(), millis));
+        rate(now.getCapturedRows() - before.getCapturedRows(), millis),
+        lag(now.getProxy().getConfirmP99Millis()),
+        rate(
+            now.getDirectory().getCapturedBytes() - before.getDirectory().getCapturedBytes(),
+            millis),
+        (double) now.getDirectory().getMissingBytes());
   }
 
   private static long uptimeMillis(NodeSummary report) {
@@ -96,7 +108,10 @@ final class MemberSamples {
             .addLagP50Millis(point.p50())
             .addLagP99Millis(point.p99())
             .addAppliedPerSecond(point.applied())
-            .addCapturedPerSecond(point.captured());
+            .addCapturedPerSecond(point.captured())
+            .addConfirmP99Millis(point.confirm())
+            .addCapturedBytesPerSecond(point.bytes())
+            .addMissingBytes(point.missing());
       }
     }
     return reply;

@@ -22,12 +22,12 @@ import java.security.PublicKey;
 import java.security.cert.X509Certificate;
 import java.security.spec.X509EncodedKeySpec;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,15 +40,29 @@ final class CertificateIssuer {
 
   private final StateDirectory state;
   private final Map<String, String> options;
-  private final Supplier<RegistryQuorum> cluster;
+  private final Cluster cluster;
   private final Predicate<NodeId> removed;
   private final Supplier<OptionalLong> dataBytes;
   private final Guesses guesses = new Guesses(System::nanoTime);
 
+  /**
+   * @param joined fails while this node has no leader
+   * @param known its last members; the quorum may need a witness whose certificate has expired
+   */
+  record Cluster(Supplier<RegistryQuorum> joined, Supplier<RegistryQuorum> known) {
+    RegistryQuorum quorum() {
+      return joined.get();
+    }
+
+    Set<NodeId> witnesses() {
+      return known.get().raft().witnesses();
+    }
+  }
+
   CertificateIssuer(
       StateDirectory state,
       Map<String, String> options,
-      Supplier<RegistryQuorum> cluster,
+      Cluster cluster,
       Predicate<NodeId> removed,
       Supplier<OptionalLong> dataBytes) {
     this.dataBytes = dataBytes;
@@ -97,13 +111,15 @@ final class CertificateIssuer {
 
   private EnrollReply enroll(EnrollRequest request) throws IOException, GeneralSecurityException {
     JoinToken token = JoinToken.parse(request.getToken());
+    boolean limited = token.admitsOnlyWitness(state.authority());
+    require(!limited || request.getWitness(), "the token admits only a witness; give --witness");
     require(
-        token.isFrom(state.authority()),
+        limited || token.isFrom(state.authority()),
         "the token is wrong, or was changed when it was copied" + NEW_TOKEN);
     require(
         token.expires().isAfter(Instant.now()),
         "token %s expired at %s%s".formatted(token.id(), token.expires(), NEW_TOKEN));
-    RegistryQuorum quorum = cluster.get();
+    RegistryQuorum quorum = cluster.quorum();
     Set<NodeId> running = quorum.exchangeWithMajority();
     require(
         !quorum.registry().token(token.id()).map(TokenStatus::getRevoked).orElse(true),
@@ -118,6 +134,11 @@ final class CertificateIssuer {
     }
     RaftNode raft = quorum.raft();
     checkPlace(request, raft, running);
+    require(
+        !limited
+            || request.getReplace() == 0
+            || raft.witnesses().contains(new NodeId(request.getReplace())),
+        "the token can replace only a witness");
     PublicKey key = publicKey(request.getPublicKey().toByteArray());
     NodeId node =
         request.getReplace() > 0
@@ -127,7 +148,7 @@ final class CertificateIssuer {
                 id -> raft.name(new NodeId(id)).isPresent() || removed.test(new NodeId(id)));
     return reply
         .setNode(node.value())
-        .setCertificate(certify(state, node, key, request.getHost()))
+        .setCertificate(certify(state, node, key, request.getHost(), request.getWitness()))
         .setAuthorities(TextFiles.read(state.certificates().authority()))
         .setAuthorityKey(request.getWitness() ? "" : TextFiles.read(state.authorityKey()))
         .addAllServers(Registrar.serversExcept(raft, node))
@@ -163,14 +184,18 @@ final class CertificateIssuer {
   /**
    * A host that is called like a node is left out, since the certificate would pass for that node.
    */
-  static String certify(StateDirectory state, NodeId node, PublicKey key, String host)
+  static String certify(
+      StateDirectory state, NodeId node, PublicKey key, String host, boolean witness)
       throws GeneralSecurityException {
     return state
         .certificates()
         .certify(
             node,
             key,
-            host.matches("(?i)node-[0-9]+") ? List.of() : List.of(host),
+            Stream.concat(
+                    Stream.of(host).filter(it -> !it.matches("(?i)node-[0-9]+")),
+                    Stream.of(NodeName.WITNESS).filter(it -> witness))
+                .toList(),
             CertificateRenewal.VALIDITY);
   }
 
@@ -179,7 +204,7 @@ final class CertificateIssuer {
     X509Certificate old = Authorities.certificates(certificate).get(0);
     old.verify(state.authority().certificate().getPublicKey());
     NodeId node =
-        cluster.get().raft().witnesses().stream()
+        cluster.witnesses().stream()
             .filter(
                 id ->
                     old.getSubjectX500Principal().getName().equals("CN=" + NodeName.DEFAULT.of(id)))
@@ -190,7 +215,8 @@ final class CertificateIssuer {
                         "the certificate is not that of a witness of this cluster; join again with a token"));
     return EnrollReply.newBuilder()
         .setNode(node.value())
-        .setCertificate(state.certificates().renewed(old, CertificateRenewal.VALIDITY))
+        .setCertificate(
+            state.certificates().renewed(old, CertificateRenewal.VALIDITY, NodeName.WITNESS))
         .build();
   }
 

@@ -4,6 +4,7 @@ import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.text.TextFiles;
 import dev.marmot.node.trust.Authorities;
+import dev.marmot.node.units.Backoff;
 import dev.marmot.proto.v1.EnrollRequest;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
@@ -25,6 +26,36 @@ final class CertificateRenewal {
   private static final Logger log = LoggerFactory.getLogger(CertificateRenewal.class);
 
   private CertificateRenewal() {}
+
+  /**
+   * A witness whose certificate has expired waits for a server: if it exited, nothing would start
+   * it again.
+   */
+  static void renewAtStart(StateDirectory state, NodeId node) throws IOException {
+    Backoff backoff = new Backoff(Duration.ofSeconds(30));
+    while (!renewIfDue(state, node)
+        && !Files.exists(state.authorityKey())
+        && hasExpired(state.certificate(node))) {
+      try {
+        backoff.pause();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IOException("interrupted", e);
+      }
+    }
+  }
+
+  private static boolean hasExpired(Path file) {
+    try {
+      return Authorities.certificates(TextFiles.read(file))
+          .get(0)
+          .getNotAfter()
+          .toInstant()
+          .isBefore(Instant.now());
+    } catch (IOException | IllegalArgumentException e) {
+      return false; // loading the options reports that
+    }
+  }
 
   /** Logs a failure and returns false, since the old certificate usually lasts for months. */
   static boolean renewIfDue(StateDirectory state, NodeId node) {

@@ -17,7 +17,7 @@ public final class ClusterOptions {
           + "|version-dependent-tables|max-.*|feed.*|proxy.*|exec-(grace|startup|health.*)";
 
   private static final String REQUIRED =
-      "db-path|data-dir|exec|exec-before|exec-stop|load-extension";
+      "db-path|data-dir|exec|exec-before|exec-stop|exec-user|load-extension";
 
   /** These reach another server only through the command that the operator copies. */
   private static final String COPIED =

@@ -20,7 +20,7 @@ public final class Founder {
   public static final NodeId NODE = new NodeId(1);
 
   /** The CA is replaced when its key has leaked, not by the calendar. */
-  private static final Duration CA_VALIDITY = Duration.ofDays(36_500);
+  static final Duration CA_VALIDITY = Duration.ofDays(36_500);
 
   private Founder() {}
 
@@ -38,7 +38,8 @@ public final class Founder {
     byte[] key = state.publicKey();
     StateDirectory.write(
         state.certificate(NODE),
-        CertificateIssuer.certify(state, NODE, CertificateIssuer.publicKey(key), advertise.host()));
+        CertificateIssuer.certify(
+            state, NODE, CertificateIssuer.publicKey(key), advertise.host(), false));
     var unused = new JoinRegistry(state.registry()).claim(ByteString.copyFrom(key), id -> false);
   }
 
@@ -54,7 +55,9 @@ public final class Founder {
             .findFirst()
             .filter(
                 token ->
-                    !token.getRevoked() && token.getExpiresMillis() > System.currentTimeMillis());
+                    !token.getRevoked()
+                        && !token.getWitness()
+                        && token.getExpiresMillis() > System.currentTimeMillis());
     return first.isEmpty()
         ? Optional.empty()
         : Optional.of(

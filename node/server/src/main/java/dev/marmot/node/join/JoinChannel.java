@@ -3,6 +3,7 @@ package dev.marmot.node.join;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.JoinToken;
+import dev.marmot.node.trust.NodeName;
 import dev.marmot.proto.v1.EnrollReply;
 import dev.marmot.proto.v1.EnrollRequest;
 import dev.marmot.raft.NetworkFaults;
@@ -94,6 +95,10 @@ final class JoinChannel {
       SSLSocket tls =
           (SSLSocket) context.getSocketFactory().createSocket(socket, null, member.port(), false);
       shakeHands(tls);
+      if (NodeName.isWitness((X509Certificate) tls.getSession().getPeerCertificates()[0])) {
+        throw new CertificateException(
+            "it has the certificate of a witness, so the token was not sent; give the address of a server");
+      }
       write(tls, request.toByteArray());
       return new Answer(
           EnrollReply.parseFrom(read(tls, MOST_REPLY_BYTES)), member, socket.getLocalAddress());

@@ -85,9 +85,14 @@ final class JoinRegistry {
   }
 
   void add(JoinToken token) {
+    add(token, false);
+  }
+
+  void add(JoinToken token, boolean witness) {
     add(
         TokenStatus.newBuilder()
             .setId(token.id())
+            .setWitness(witness)
             .setExpiresMillis(token.expires().toEpochMilli())
             .build());
   }

@@ -5,6 +5,7 @@ import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.runtime.SingleJob;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
@@ -39,6 +40,7 @@ public final class Registrar implements AutoCloseable {
   private final NodeConfig config;
   private final Optional<StateDirectory> state;
   private final ScheduledExecutorService thread;
+  private final SingleJob rotation;
   private volatile @Nullable RegistryQuorum quorum;
   private volatile Supplier<OptionalLong> dataBytes = OptionalLong::empty;
 
@@ -52,6 +54,8 @@ public final class Registrar implements AutoCloseable {
     this.state =
         StateDirectory.of(config.options()).filter(any -> config.security().tls().isPresent());
     this.thread = JobThread.open(config.self() + "-registrar");
+    this.rotation =
+        new SingleJob(config.self() + "-rotation", "rotate the CA", "it is being rotated");
   }
 
   /** Opens the Raft node, whose port then serves applicants too. */
@@ -65,11 +69,19 @@ public final class Registrar implements AutoCloseable {
     Trust trust = options.trust();
     CertificateIssuer issuer =
         new CertificateIssuer(
-            directory, config.options(), this::quorum, trust.removed(), () -> dataBytes.get());
+            directory,
+            config.options(),
+            new CertificateIssuer.Cluster(this::quorum, this::opened),
+            trust.removed(),
+            () -> dataBytes.get());
     RaftNode raft =
         opener.apply(
             options
                 .answering(RegistryQuorum.EXCHANGE.atOnce(registry::merge))
+                .answering(
+                    new RotationSteps(
+                            directory, config.self(), config.security().tls().orElseThrow())
+                        .handler(thread))
                 .withTrust(
                     config.witness()
                         ? trust
@@ -108,24 +120,39 @@ public final class Registrar implements AutoCloseable {
   public void addTo(CallHandlers handlers, LongSupplier data) {
     dataBytes = () -> OptionalLong.of(data.getAsLong());
     handlers
+        .on(
+            ControlGrpc.getRotateCaMethod(),
+            request ->
+                rotation.run(
+                    () ->
+                        new CaRotation(directory(), quorum(), config.security().tls().orElseThrow())
+                            .run()))
         .atOnce(ControlGrpc.getCreateTokenMethod(), request -> tokens().create(request))
         .atOnce(ControlGrpc.getTokensMethod(), request -> tokens().list())
         .atOnce(ControlGrpc.getRevokeTokenMethod(), request -> tokens().revoke(request));
   }
 
   private TokenCalls tokens() {
-    return new TokenCalls(
-        state.orElseThrow(
-            () ->
-                new ControlException(
-                    Kind.INVALID,
-                    "cannot use tokens: this node was not set up by `marmot init` or `marmot join`; add a node with `marmot run --join`")),
-        quorum());
+    return new TokenCalls(directory(), quorum());
+  }
+
+  private StateDirectory directory() {
+    return state.orElseThrow(
+        () ->
+            new ControlException(
+                Kind.INVALID,
+                "cannot use tokens or rotate the CA: this node was not set up by `marmot init` or `marmot join`; add a node with `marmot run --join`"));
+  }
+
+  private RegistryQuorum opened() {
+    return Optional.ofNullable(quorum)
+        .orElseThrow(
+            () -> new ControlException(Kind.UNAVAILABLE, "the node is starting; try again"));
   }
 
   private RegistryQuorum quorum() {
-    RegistryQuorum now = quorum;
-    if (now == null || !isMember(now.raft())) {
+    RegistryQuorum now = opened();
+    if (!isMember(now.raft())) {
       throw new ControlException(
           Kind.UNAVAILABLE, "the node is starting or has no leader; try again");
     }
@@ -175,5 +202,6 @@ public final class Registrar implements AutoCloseable {
   @Override
   public void close() {
     thread.shutdownNow();
+    rotation.close();
   }
 }

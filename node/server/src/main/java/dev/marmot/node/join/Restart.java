@@ -36,7 +36,7 @@ public final class Restart {
     }
     StateDirectory state = found.get();
     NodeId self = new NodeId(Integer.parseInt(id));
-    var unused = CertificateRenewal.renewIfDue(state, self);
+    CertificateRenewal.renewAtStart(state, self);
     Map<String, String> options = new TreeMap<>(stored);
     List<Address> servers = state.servers();
     if (isSurvivor(

@@ -37,11 +37,12 @@ record TokenCalls(StateDirectory state, RegistryQuorum quorum) {
     }
     try {
       JoinToken token = JoinToken.create(state.authority(), Instant.now().plus(ttl));
-      quorum.registry().add(token);
+      quorum.registry().add(token, request.getWitness());
       Set<NodeId> running = quorum.exchangeWithMajority();
       return CreateTokenReply.newBuilder()
-          .setToken(token.reveal())
+          .setToken((request.getWitness() ? token.forWitness(state.authority()) : token).reveal())
           .setId(token.id())
+          .setWitness(request.getWitness())
           .setExpiresMillis(token.expires().toEpochMilli())
           .addAllServers(
               quorum.raft().servers().stream()

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The calls between servers about their applications, and this node's answers. Thread-safe. */
@@ -25,13 +24,18 @@ public final class ApplicationCalls {
 
   private final Supplier<Optional<Supervisor>> supervisor;
   private final Upstream upstream;
-  private final BooleanSupplier restoring;
+  private final Supplier<ApplicationReport> node;
 
+  /**
+   * @param node the fields of a report that the supervisor does not know
+   */
   public ApplicationCalls(
-      Supplier<Optional<Supervisor>> supervisor, Upstream upstream, BooleanSupplier restoring) {
+      Supplier<Optional<Supervisor>> supervisor,
+      Upstream upstream,
+      Supplier<ApplicationReport> node) {
     this.supervisor = supervisor;
     this.upstream = upstream;
-    this.restoring = restoring;
+    this.node = node;
   }
 
   public Map<String, PeerHandler> handlers() {
@@ -49,9 +53,11 @@ public final class ApplicationCalls {
   }
 
   private ApplicationReport report(List<String> warnings) {
-    return ApplicationReport.newBuilder()
-        .setState(supervisor.get().map(it -> it.state().name()).orElse(""))
-        .setRestoring(restoring.getAsBoolean())
+    return supervisor
+        .get()
+        .map(Supervisor::report)
+        .orElseGet(ApplicationReport::newBuilder)
+        .mergeFrom(node.get())
         .addAllWarnings(warnings)
         .build();
   }

@@ -136,7 +136,7 @@ public final class ApplicationControl implements AutoCloseable {
         });
   }
 
-  private void requireSupervisor() {
+  void requireSupervisor() {
     if (!isSupervised(reports())) {
       throw new ControlException(
           Kind.INVALID,
@@ -195,7 +195,7 @@ public final class ApplicationControl implements AutoCloseable {
     return reports(servers());
   }
 
-  private Map<NodeId, ApplicationReport> reports(Collection<NodeId> nodes) {
+  Map<NodeId, ApplicationReport> reports(Collection<NodeId> nodes) {
     return ask(
         nodes,
         node ->
@@ -248,7 +248,7 @@ public final class ApplicationControl implements AutoCloseable {
         .build();
   }
 
-  private List<NodeId> servers() {
+  List<NodeId> servers() {
     return raft.servers().stream().map(Member::id).toList();
   }
 

@@ -74,6 +74,8 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
   }
 
   /**
+   * Follows the cluster's state from now on.
+   *
    * @param wake told when {@link #permits} may have become true
    */
   public void start(Runnable wake) {

@@ -131,6 +131,18 @@ final class StateMeters {
         "Data that this node has yet to write to `--data-dir`",
         s -> s.getDirectory().getMissingBytes());
     gauge(
+        "marmot.directory.backup.timestamp.seconds",
+        "Time of the newest backup that this node has saved or seen in its store; 0 for none",
+        s -> s.getDirectory().getBackupMillis() / 1e3);
+    gauge(
+        "marmot.application.untried.servers",
+        "Servers that could be the primary, and have never run the application",
+        s ->
+            (double)
+                s.getMembersList().stream()
+                    .filter(it -> it.getSummary().getApplicationUntried())
+                    .count());
+    gauge(
         "marmot.directory.set.aside.bytes",
         "Size of the files that this node has set aside",
         s -> s.getDirectory().getSetAsideBytes());

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Limits the number of client connections, and closes those that bring no request in time. */
+/** Limits the number of idle client connections, and closes those that bring no request in time. */
 final class ClientConnections {
   private static final Logger log = LoggerFactory.getLogger(ClientConnections.class);
 
@@ -28,15 +28,20 @@ final class ClientConnections {
     this.bounds = bounds;
   }
 
-  /** At the limit, the longest idle connection is closed, which may be the new one. */
   void accept(HttpConnection connection) {
     BodyMemory.limitReads(connection);
+    WriteQueues.shrink(connection);
     requests.put(connection, 0);
     idle.put(connection, System.nanoTime());
     connection
         .closeHandler(closed -> forget(connection))
         .exceptionHandler(ClientConnections::broken);
-    if (requests.size() > bounds.connections()) {
+    limitIdle();
+  }
+
+  /** Each may be collecting a large head. */
+  private void limitIdle() {
+    if (idle.size() > bounds.transfers()) {
       close(idle.keySet().iterator().next());
     }
   }
@@ -57,6 +62,7 @@ final class ClientConnections {
       if (halfClosed.contains(connection)) {
         close(connection);
       }
+      limitIdle();
     }
   }
 

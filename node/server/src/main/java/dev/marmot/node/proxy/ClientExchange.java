@@ -10,15 +10,21 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.streams.ReadStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /** One request of a client, from its head to the end of the response. */
 final class ClientExchange {
   private static final int REQUEST_TIMEOUT = 408;
   private static final int CONTENT_TOO_LARGE = 413;
   private static final int GATEWAY_TIMEOUT = 504;
+  private static final int LARGE_HEAD_BYTES = 4 << 10;
+
+  /** What a header field takes on the heap besides its text. */
+  private static final int FIELD_BYTES = 64;
 
   /**
    * How long an unwanted body is read. Closing at once would reset the connection before the client
@@ -31,6 +37,8 @@ final class ClientExchange {
   private final HttpServerRequest request;
   private final ClientResponse response;
   private final RoutedExchange upstream;
+  private final boolean largeHead;
+  private final boolean hasBody;
   private final Promise<Void> done = Promise.promise();
   private BodyBuffer body;
   private long bodyBytes;
@@ -40,6 +48,8 @@ final class ClientExchange {
   private boolean endless;
   private boolean finished;
   private boolean mustClose;
+  private boolean writing;
+  private String protocol = "";
 
   ClientExchange(
       ProxyLoop loop,
@@ -51,7 +61,14 @@ final class ClientExchange {
     this.request = request;
     this.response = new ClientResponse(request);
     this.upstream = upstream;
+    this.hasBody = RequestHeads.hasBody(request);
     this.body = buffer(loop, request);
+    this.largeHead =
+        request.uri().length()
+                + request.headers().entries().stream()
+                    .mapToInt(it -> FIELD_BYTES + it.getKey().length() + it.getValue().length())
+                    .sum()
+            > LARGE_HEAD_BYTES;
   }
 
   private static BodyBuffer buffer(ProxyLoop loop, ReadStream<Buffer> source) {
@@ -63,21 +80,22 @@ final class ClientExchange {
   }
 
   /** Fails with a {@link ProxyFault}, or with another exception if the client went away. */
-  Future<Void> run(RequestHeads heads) {
+  Future<Void> run(Supplier<ProxyRequest> admitted) {
     request
         .response()
         .closeHandler(closed -> disconnect(new IOException("the client closed the connection")));
     request.exceptionHandler(this::disconnect);
-    if (RequestHeads.hasBody(request)) {
+    if (hasBody) {
       request.handler(this::receive).endHandler(end -> received());
     } else {
       body.end();
     }
-    Future.succeededFuture().compose(unused -> open(heads.read(request))).onFailure(this::fail);
+    Future.succeededFuture().compose(unused -> open(admitted.get())).onFailure(this::fail);
     return done.future();
   }
 
   private Future<Void> open(ProxyRequest head) {
+    protocol = HeaderFields.protocol(head);
     if (RequestHeads.declaredLength(request) > bounds.bodyBytes()) {
       throw ProxyFault.refused(CONTENT_TOO_LARGE, tooLarge());
     }
@@ -160,14 +178,19 @@ final class ClientExchange {
     if (part.hasResponse()) {
       endless = HeaderFields.isEndless(part.getResponse());
       response.head(part, writes);
+      if (endless) {
+        request.headers().clear(); // thousands of streams may stay open
+      }
       if (part.getResponse().getStatus() == HeaderFields.SWITCHING_PROTOCOLS) {
-        ready = response.upgrade().onSuccess(this::tunnel);
+        ready = response.upgrade(protocol).onSuccess(this::tunnel);
       }
     }
+    writing = true;
     return ready
         .compose(unused -> response.write(part).onFailure(this::disconnect))
         .onSuccess(
             written -> {
+              writing = false;
               if (!part.getLast()) {
                 download(writes);
               } else if (finish()) {
@@ -181,6 +204,28 @@ final class ClientExchange {
     body = frames;
     socket.handler(frames::add).endHandler(end -> frames.end()).exceptionHandler(this::disconnect);
     upload();
+  }
+
+  /** Whether it may hold much more memory than an idle stream. */
+  boolean holdsBuffers() {
+    return largeHead
+        || writing
+        || (isUpgraded() ? !awaitingClient : hasBody && !(body.ended() && response.hasBegun()));
+  }
+
+  long activeNanos() {
+    return activeNanos;
+  }
+
+  /** Whether the client has yet to take a part of the response. */
+  boolean isWriting() {
+    return writing;
+  }
+
+  /** Frees its memory at once; a normal close would wait for the unsent bytes. */
+  void drop() {
+    interrupt(ProxyFault.UNAVAILABLE, "too many clients do not read their responses");
+    var unused = ((ConnectionBase) request.connection()).channelHandlerContext().close();
   }
 
   boolean isForwarded() {

@@ -9,6 +9,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
+import io.vertx.core.http.impl.Http1xServerConnection;
 import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
@@ -52,9 +53,21 @@ final class ClientResponse {
     }
   }
 
-  Future<NetSocket> upgrade() {
-    response.putHeader("Connection", "Upgrade").putHeader("Upgrade", "websocket");
-    return request.toNetSocket().onSuccess(upgraded -> socket = upgraded);
+  /** Writes the head itself, because Vert.x does that only after a GET. */
+  Future<NetSocket> upgrade(String protocol) {
+    response.putHeader("Connection", "Upgrade").putHeader("Upgrade", protocol);
+    StringBuilder head = new StringBuilder("HTTP/1.1 101 Switching Protocols\r\n");
+    response.headers().forEach((name, value) -> head.append(name + ": " + value + "\r\n"));
+    return ((Http1xServerConnection) request.connection())
+        .netSocket()
+        .map(
+            upgraded -> {
+              socket = upgraded;
+              WriteQueues.shrink(upgraded);
+              var unused =
+                  upgraded.write(head + "\r\n", "ISO-8859-1"); // the next write reports a failure
+              return upgraded;
+            });
   }
 
   boolean isUpgraded() {
@@ -62,7 +75,7 @@ final class ClientResponse {
   }
 
   boolean hasBegun() {
-    return response.headWritten();
+    return isUpgraded() || response.headWritten();
   }
 
   /** Completes when the bytes are in the socket. */

@@ -50,6 +50,14 @@ final class Forwarder {
     inFlight.remove(exchange);
   }
 
+  /** False also if it does not answer within a second. */
+  Future<Boolean> isWriter(NodeId node) {
+    return call(node, ProxyCall.getDefaultInstance())
+        .timeout(1, TimeUnit.SECONDS)
+        .map(reply -> !reply.hasError())
+        .otherwise(false);
+  }
+
   /** Completes if the node has answered just now. */
   Future<Void> probe(NodeId node) {
     Long last = heard.get(node);

@@ -1,6 +1,7 @@
 package dev.marmot.node.proxy;
 
 import dev.marmot.proto.v1.ProxyHeader;
+import dev.marmot.proto.v1.ProxyRequest;
 import dev.marmot.proto.v1.ProxyResponse;
 import io.vertx.core.MultiMap;
 import java.util.ArrayList;
@@ -87,5 +88,10 @@ final class HeaderFields {
       }
     }
     return head.getStatus() == SWITCHING_PROTOCOLS;
+  }
+
+  /** The protocol to which a request switches. */
+  static String protocol(ProxyRequest head) {
+    return head.getUpgrade().isEmpty() ? "websocket" : head.getUpgrade();
   }
 }

@@ -19,10 +19,8 @@ import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +34,8 @@ public final class HttpProxy implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(HttpProxy.class);
   private static final int REQUEST_LINE_BYTES = 16 << 10;
   private static final int BACKLOG = 1024;
+  private static final int OK = 200;
+  private static final String PROBE = "/.marmot/ready";
   private static final long SWEEP_MILLIS = 250;
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -48,7 +48,7 @@ public final class HttpProxy implements AutoCloseable {
   private final Router router;
   private final ProxyCalls calls;
   private final HttpServer server;
-  private final Set<ClientExchange> exchanges = new HashSet<>();
+  private final OpenExchanges exchanges;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   private HttpProxy(
@@ -63,7 +63,9 @@ public final class HttpProxy implements AutoCloseable {
     this.connections = new ClientConnections(config.bounds());
     this.application = new LocalApplication(loop, config, access, upstream, meters);
     this.router = new Router(loop, config, access, application, new Forwarder(loop, nodes, config));
-    this.calls = new ProxyCalls(loop, application);
+    this.exchanges =
+        new OpenExchanges(config.bounds(), () -> connections.count() + application.inFlight());
+    this.calls = new ProxyCalls(loop, application, exchanges::checkRoom);
     this.server =
         loop.vertx()
             .createHttpServer(
@@ -81,6 +83,10 @@ public final class HttpProxy implements AutoCloseable {
   /** For the status. */
   public ProxySummary summary() {
     return meters.summary();
+  }
+
+  public List<String> warnings() {
+    return exchanges.warnings();
   }
 
   /**
@@ -160,16 +166,40 @@ public final class HttpProxy implements AutoCloseable {
         connection,
         () -> {
           connections.halfClosed(connection);
-          List.copyOf(exchanges).forEach(exchange -> exchange.halfClosed(connection));
+          exchanges.forEach(exchange -> exchange.halfClosed(connection));
         });
   }
 
+  /** For a floating address or a load balancer. The application does not see it. */
+  private void probe(HttpServerRequest request) {
+    connections.begin(request.connection());
+    router
+        .reachesWriter()
+        .compose(
+            reaches ->
+                request
+                    .response()
+                    .setStatusCode(reaches ? OK : ProxyFault.UNAVAILABLE)
+                    .putHeader("Content-Type", "text/plain")
+                    .putHeader("Cache-Control", "no-store")
+                    .end(reaches ? "ready\n" : "this node does not reach a primary\n"))
+        .onComplete(done -> connections.end(request.connection()));
+  }
+
   private void handle(HttpServerRequest request) {
+    if (PROBE.equals(request.uri())) {
+      probe(request);
+      return;
+    }
     ClientExchange exchange = new ClientExchange(loop, config.bounds(), request, router.exchange());
-    exchanges.add(exchange);
+
     connections.begin(request.connection());
     exchange
-        .run(heads)
+        .run(
+            () -> {
+              exchanges.add(exchange, calls.count());
+              return heads.read(request);
+            })
         .onComplete(
             done -> {
               exchanges.remove(exchange);
@@ -184,7 +214,7 @@ public final class HttpProxy implements AutoCloseable {
 
   private void sweep() {
     long now = System.nanoTime();
-    List.copyOf(exchanges).forEach(exchange -> exchange.expire(now));
+    exchanges.sweep(now);
     connections.expire(now);
     application.reportStalls();
     calls.expire(Duration.ofSeconds(stalledSeconds(config)));
@@ -193,7 +223,7 @@ public final class HttpProxy implements AutoCloseable {
 
   private Future<Void> shutDown() {
     router.stop();
-    List.copyOf(exchanges).forEach(ClientExchange::endStream);
+    exchanges.forEach(ClientExchange::endStream);
     return server.shutdown(LocalApplication.DRAIN.toMillis(), TimeUnit.MILLISECONDS);
   }
 

@@ -96,6 +96,7 @@ final class LocalApplication {
    */
   private static void connected(HttpConnection connection) {
     BodyMemory.limitReads(connection);
+    WriteQueues.shrink(connection);
     MessageFilter.forResponses(connection);
     connection.exceptionHandler(
         why ->
@@ -164,6 +165,16 @@ final class LocalApplication {
 
   boolean isInMaintenance() {
     return upstream.hold().refuses();
+  }
+
+  /** A primary still is one while it hands over. */
+  boolean isWriter() {
+    return access.view().serving()
+        || access.leaseLeft().filter(left -> left.toMillis() > 0).isPresent();
+  }
+
+  int inFlight() {
+    return inFlight.size();
   }
 
   boolean isHandingOver() {

@@ -106,8 +106,12 @@ final class LocalExchange implements Exchange {
         .onSuccess(response -> receive(response, wanted.getWebsocket()))
         .onFailure(head::tryFail);
     if (wanted.getWebsocket()) {
+      MessageFilter.disguiseAsGet(request);
       var unused =
-          request.putHeader("Connection", "Upgrade").putHeader("Upgrade", "websocket").connect();
+          request
+              .putHeader("Connection", "Upgrade")
+              .putHeader("Upgrade", HeaderFields.protocol(wanted))
+              .connect();
     } else {
       var unused =
           first.getLast() || !first.getData().isEmpty() ? write(first) : request.sendHead();
@@ -215,6 +219,9 @@ final class LocalExchange implements Exchange {
     if (!headRead) {
       headRead = true;
       return readHead();
+    }
+    if (upgraded || (requestEnded && isEndless())) {
+      sent().request().headers().clear(); // thousands of streams may stay open
     }
     return ahead ? body.nextFull() : body.next();
   }

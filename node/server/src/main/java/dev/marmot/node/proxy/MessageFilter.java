@@ -3,16 +3,21 @@ package dev.marmot.node.proxy;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMessage;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.net.impl.ConnectionBase;
 import java.util.List;
 
@@ -43,6 +48,32 @@ final class MessageFilter extends ChannelInboundHandlerAdapter {
             .channel()
             .config()
             .setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+  }
+
+  /** Vert.x switches protocols only after a GET. The application gets the true method. */
+  static void disguiseAsGet(HttpClientRequest request) {
+    String method = request.getMethod().name();
+    if (method.equals("GET")) {
+      return;
+    }
+    request.setMethod(HttpMethod.GET);
+    ChannelHandlerContext vertx = ((ConnectionBase) request.connection()).channelHandlerContext();
+    vertx
+        .pipeline()
+        .addBefore(
+            vertx.name(),
+            "marmot-method",
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(
+                  ChannelHandlerContext context, Object message, ChannelPromise written) {
+                if (message instanceof HttpRequest head) {
+                  head.setMethod(io.netty.handler.codec.http.HttpMethod.valueOf(method));
+                }
+                var unused = context.write(message, written);
+                context.pipeline().remove(this);
+              }
+            });
   }
 
   private static void install(HttpConnection connection, Runnable halfClosed) {

@@ -9,6 +9,7 @@ import io.vertx.core.Promise;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the exchanges that other nodes forward to this node's application. */
@@ -26,6 +27,7 @@ final class ProxyCalls {
 
   private final ProxyLoop loop;
   private final LocalApplication application;
+  private final IntConsumer admission;
   private final Map<String, Served> served = new HashMap<>();
 
   private static final class Served {
@@ -42,15 +44,29 @@ final class ProxyCalls {
     }
   }
 
-  ProxyCalls(ProxyLoop loop, LocalApplication application) {
+  /**
+   * @param admission gets the number of exchanges before a new one, and may throw a {@link
+   *     ProxyFault}
+   */
+  ProxyCalls(ProxyLoop loop, LocalApplication application, IntConsumer admission) {
+    this.admission = admission;
     this.loop = loop;
     this.application = application;
+  }
+
+  int count() {
+    return served.size();
   }
 
   /** Never fails: an error is part of the reply. */
   Future<ProxyReply> answer(ProxyCall call) {
     String id = call.getExchange();
-    if (id.isEmpty() || call.getClose()) {
+    if (id.isEmpty() && !application.isWriter()) {
+      return Future.succeededFuture(
+          ProxyReply.newBuilder()
+              .setError(ProxyFault.retryable("it is not the primary", null).toError())
+              .build());
+    } else if (id.isEmpty() || call.getClose()) {
       close(id);
       return Future.succeededFuture(NOTHING);
     }
@@ -74,6 +90,9 @@ final class ProxyCalls {
     Served one = served.get(call.getExchange());
     if (one == null) {
       throw ProxyFault.unknown(ProxyFault.UNAVAILABLE, "the primary has aborted the request", null);
+    }
+    if (call.getPart().hasRequest()) {
+      admission.accept(served.size() - 1);
     }
     one.calledNanos = System.nanoTime();
     Future<Void> written = Future.succeededFuture();

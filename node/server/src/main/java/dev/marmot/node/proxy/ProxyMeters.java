@@ -7,6 +7,8 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,8 @@ import org.slf4j.LoggerFactory;
 public final class ProxyMeters {
   private static final Logger log = LoggerFactory.getLogger(ProxyMeters.class);
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final int MAX_WAITS = 2_048;
 
   private final Map<String, Counter> requests = new HashMap<>();
   private final Counter forwarded;
@@ -30,7 +34,10 @@ public final class ProxyMeters {
   private final AtomicInteger held = new AtomicInteger();
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicLong failed = new AtomicLong();
+  private final Deque<Wait> waits = new ArrayDeque<>();
   private long warnedNanos = System.nanoTime() - WARN_NANOS;
+
+  private record Wait(long endNanos, long nanos) {}
 
   public ProxyMeters(MeterRegistry registry) {
     for (String outcome : List.of("answered", "not_sent", "unknown", "disconnected")) {
@@ -62,15 +69,28 @@ public final class ProxyMeters {
   }
 
   /** Thread-safe. */
-  ProxySummary summary() {
+  synchronized ProxySummary summary() {
+    long now = System.nanoTime();
+    double[] millis =
+        waits.stream()
+            .filter(wait -> now - wait.endNanos() < RECENT_NANOS)
+            .mapToDouble(wait -> wait.nanos() / 1e6)
+            .sorted()
+            .toArray();
     return ProxySummary.newBuilder()
+        .setConfirmP50Millis(millis.length == 0 ? 0 : millis[millis.length / 2])
+        .setConfirmP99Millis(millis.length == 0 ? 0 : millis[millis.length * 99 / 100])
         .setConnections(connections.get())
         .setHeld(held.get())
         .setFailed(failed.get())
         .build();
   }
 
-  void confirmed(long nanos) {
+  synchronized void confirmed(long nanos) {
+    waits.add(new Wait(System.nanoTime(), nanos));
+    if (waits.size() > MAX_WAITS) {
+      waits.remove();
+    }
     confirmations.record(nanos, TimeUnit.NANOSECONDS);
   }
 

@@ -1,6 +1,7 @@
 package dev.marmot.node.proxy;
 
 import dev.marmot.node.config.ProxyConfig;
+import dev.marmot.node.units.Lists;
 import dev.marmot.proto.v1.ProxyHeader;
 import dev.marmot.proto.v1.ProxyRequest;
 import io.vertx.core.MultiMap;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -58,13 +60,17 @@ final class RequestHeads {
             || (target.equals("*") && request.method().equals(HttpMethod.OPTIONS)))) {
       throw ProxyFault.refused(BAD_REQUEST, "the host or the request target is invalid");
     }
-    boolean websocket = isWebSocket(request);
+    Optional<String> other = otherUpgrade(request);
+    boolean websocket =
+        other.isPresent()
+            || (request.method().equals(HttpMethod.GET) && asksForUpgrade(request, "websocket"));
     return ProxyRequest.newBuilder()
         .setMethod(request.method().name())
         .setTarget(target)
         .addAllHeaders(fields(request, host))
         .setChunked(headers.contains("Transfer-Encoding"))
         .setWebsocket(websocket)
+        .setUpgrade(other.orElse(""))
         .setWrites(writes(target, websocket || !SAFE_METHODS.contains(request.method().name())))
         .setPosition(position(headers))
         .build();
@@ -101,12 +107,21 @@ final class RequestHeads {
     }
   }
 
-  /** Other upgrades are ignored: after one to HTTP/2, requests would pass unexamined. */
-  private static boolean isWebSocket(HttpServerRequest request) {
-    return request.method().equals(HttpMethod.GET)
-        && request.version() == HttpVersion.HTTP_1_1
+  /** As the client has spelt it. Those that the operator has not allowed are ignored. */
+  private Optional<String> otherUpgrade(HttpServerRequest request) {
+    return config.routing().upgrades().stream()
+        .filter(name -> asksForUpgrade(request, name))
+        .flatMap(
+            name ->
+                Lists.parse(String.join(",", request.headers().getAll("Upgrade"))).stream()
+                    .filter(name::equalsIgnoreCase))
+        .findFirst();
+  }
+
+  private static boolean asksForUpgrade(HttpServerRequest request, String protocol) {
+    return request.version() == HttpVersion.HTTP_1_1
         && !hasBody(request)
-        && HeaderFields.tokens(request.headers(), "Upgrade").contains("websocket")
+        && HeaderFields.tokens(request.headers(), "Upgrade").contains(protocol)
         && HeaderFields.tokens(request.headers(), "Connection").contains("upgrade");
   }
 

@@ -77,6 +77,18 @@ final class Router {
     return application.isInMaintenance();
   }
 
+  /**
+   * Whether requests that write have somewhere to go. The application's state is the same through
+   * every node, so it does not count.
+   */
+  Future<Boolean> reachesWriter() {
+    View view = access.view();
+    if (stopping || view.role() != WriterRole.STANDBY) {
+      return Future.succeededFuture(!stopping && application.isWriter());
+    }
+    return view.primary().map(forwarder::isWriter).orElseGet(() -> Future.succeededFuture(false));
+  }
+
   int held() {
     return held.size();
   }

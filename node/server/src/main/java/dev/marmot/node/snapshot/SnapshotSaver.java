@@ -35,6 +35,7 @@ public final class SnapshotSaver implements AutoCloseable {
   private final BackupSource source;
   private final LongWork work;
   private final SingleJob job;
+  private volatile long savedMillis;
 
   /**
    * @param name of the node, for its threads
@@ -43,6 +44,11 @@ public final class SnapshotSaver implements AutoCloseable {
     this.work = work;
     this.source = source;
     this.job = new SingleJob(name + "-backup", "save a snapshot", "one is being saved");
+  }
+
+  /** When it has last saved one since its start; 0 for never. */
+  public long savedMillis() {
+    return savedMillis;
   }
 
   /** Where a snapshot goes. */
@@ -121,6 +127,7 @@ public final class SnapshotSaver implements AutoCloseable {
           .addKeyValue("position", saved.getPositionIndex())
           .addKeyValue("bytes", saved.getBytes())
           .log("snapshot saved");
+      savedMillis = System.currentTimeMillis();
       return saved;
     } finally {
       delete(snapshot.path());

@@ -37,6 +37,8 @@ interface SurvivingData extends ForcedCluster.Reader {
   record Extent(OptionalLong lastWhole, int givenUp, long pending, List<String> incomplete) {}
 
   /**
+   * That of {@code --db-path}.
+   *
    * @param store opens the file
    */
   record Database(StoppedReplica file, Completeness changes, Supplier<SqliteReplicaStore> store)

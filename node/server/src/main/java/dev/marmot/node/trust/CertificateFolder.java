@@ -177,9 +177,11 @@ public record CertificateFolder(Path directory) {
   }
 
   /** Returns a certificate in PEM for the same key and names. */
-  public String renewed(X509Certificate old, Duration valid) throws GeneralSecurityException {
+  public String renewed(X509Certificate old, Duration valid, String... moreNames)
+      throws GeneralSecurityException {
     List<String> hosts = new ArrayList<>(NodeName.names(old, NodeName.DNS));
     hosts.addAll(NodeName.names(old, NodeName.IP_ADDRESS));
+    hosts.addAll(Stream.of(moreNames).filter(name -> !hosts.contains(name)).toList());
     return pem(
         "CERTIFICATE",
         sign(old.getSubjectX500Principal(), old.getPublicKey(), hosts, valid).getEncoded());

@@ -50,6 +50,19 @@ public record JoinToken(String id, Instant expires, String secret, String pin) {
         pinOf(authority.certificate().getEncoded()));
   }
 
+  /**
+   * Returns the token with the same id that admits only a witness. Its secret does not reveal this
+   * one's.
+   */
+  public JoinToken forWitness(KeyedCertificate authority) throws GeneralSecurityException {
+    return new JoinToken(id, expires, signed(authority, "witness." + id, expires).secret, pin);
+  }
+
+  /** Like {@link #isFrom}, for a token of {@link #forWitness}. */
+  public boolean admitsOnlyWitness(KeyedCertificate authority) throws GeneralSecurityException {
+    return hasSecretOf(forWitness(authority));
+  }
+
   /** Returns the pin of a certificate in DER. */
   public static String pinOf(byte[] certificate) throws GeneralSecurityException {
     return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(certificate));
@@ -90,9 +103,13 @@ public record JoinToken(String id, Instant expires, String secret, String pin) {
 
   /** Whether this CA has made it. The time taken does not depend on the secret. */
   public boolean isFrom(KeyedCertificate authority) throws GeneralSecurityException {
+    return hasSecretOf(signed(authority, id, expires));
+  }
+
+  private boolean hasSecretOf(JoinToken other) {
     return MessageDigest.isEqual(
         secret.getBytes(StandardCharsets.US_ASCII),
-        signed(authority, id, expires).secret.getBytes(StandardCharsets.US_ASCII));
+        other.secret.getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Returns the token with its secret. */

@@ -17,6 +17,9 @@ import java.util.regex.Pattern;
 public record NodeName(String pattern) {
   public static final NodeName DEFAULT = new NodeName("node-{id}");
 
+  /** A further name in the certificate of a witness; RFC 6761 reserves its domain. */
+  public static final String WITNESS = "witness.marmot.invalid";
+
   static final int DNS = 2;
   static final int IP_ADDRESS = 7;
   private static final String ID = "{id}";
@@ -55,5 +58,14 @@ public record NodeName(String pattern) {
             .filter(name -> name.get(0).equals(kind))
             .map(name -> String.valueOf(name.get(1)))
             .toList();
+  }
+
+  /** Whether a certificate was issued for a witness. Those of format 4 do not say. */
+  public static boolean isWitness(X509Certificate certificate) {
+    try {
+      return names(certificate, DNS).contains(WITNESS);
+    } catch (CertificateException e) {
+      return true; // it gets the lesser rights
+    }
   }
 }

@@ -8,12 +8,20 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /** The certificates by which this node and the others recognise each other. Thread-safe. */
 public final class NodeTls implements Trust.Tls {
+  /** The calls that give data, or command a server. */
+  private static final Pattern OF_SERVERS =
+      Pattern.compile(
+          "(snapshot|verify|conflict|directory|application).*|proxy|schema|primary-order|accept-removals|undo-restore|rotate-ca");
+
   private final NodeName name;
   private final Watched<Loaded> files;
+
+  private volatile List<X509Certificate> successors = List.of();
 
   private record Loaded(KeyedCertificate own, Authorities authorities, SSLContext context) {}
 
@@ -48,8 +56,37 @@ public final class NodeTls implements Trust.Tls {
 
   @Override
   public void check(X509Certificate[] chain, Optional<NodeId> node) throws CertificateException {
-    files.get().authorities().check(chain);
+    Authorities authorities = files.get().authorities();
+    try {
+      authorities.check(chain);
+    } catch (CertificateException e) {
+      X509Certificate successor =
+          successors.stream()
+              .filter(it -> it.getPublicKey().equals(chain[0].getPublicKey()))
+              .findAny()
+              .orElseThrow(() -> e);
+      authorities.check(new X509Certificate[] {successor});
+      name.check(successor, node);
+    }
     name.check(chain[0], node);
+  }
+
+  @Override
+  public boolean allows(X509Certificate[] chain, String method) {
+    return !OF_SERVERS.matcher(method).matches() || !NodeName.isWitness(chain[0]);
+  }
+
+  /**
+   * Keeps open connections trusted whose keys a new CA has certified again. TLS itself refuses the
+   * former certificates on new connections.
+   */
+  public void succeed(List<X509Certificate> certificates) {
+    successors = List.copyOf(certificates);
+  }
+
+  /** Reads the files now; returns why they do not count. */
+  public Optional<String> reload() {
+    return files.reload();
   }
 
   /** The name of the CA that has signed this node's certificate. */

@@ -71,6 +71,12 @@ public final class Watched<T> {
                 .formatted(files.get(0), why));
   }
 
+  /** The same after reading them now. */
+  synchronized Optional<String> reload() {
+    looked = System.nanoTime() - LOOK_NANOS;
+    return warning();
+  }
+
   @GuardedBy("this")
   private void look() {
     if (System.nanoTime() - looked < LOOK_NANOS) {

@@ -295,10 +295,45 @@ class ProxyHttpTest {
     HttpSocket busy = node.request(GET);
     HttpSocket application = node.accept();
     assertThat(idle.rest()).isEmpty();
-    assertThat(node.request("").rest()).isEmpty();
+    assertThat(node.request(GET).message())
+        .startsWith("HTTP/1.1 503")
+        .contains("Retry-After", "too many connections");
     application.head();
     application.send(OK);
     assertThat(busy.message()).endsWith("ok");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void allowedUpgrade_passes_alsoAfterAPost(boolean forwarded) throws Exception {
+    ProxiedNodes.Route route = nodes.route(forwarded, Map.of("proxy-upgrades", "derp, ts2021"));
+    HttpSocket client =
+        route
+            .entry()
+            .request(
+                "POST /ts HTTP/1.1\nHost: a\nConnection: upgrade\nUpgrade: DERP\nContent-Length: 0\n\n");
+    HttpSocket application = route.primary().accept();
+    assertThat(application.head()).startsWith("POST /ts").contains("Upgrade: DERP");
+    application.send(
+        "HTTP/1.1 101 Switching Protocols\nConnection: upgrade\nUpgrade: DERP\n\nhello");
+    assertThat(client.until("hello")).startsWith("HTTP/1.1 101").contains("Upgrade: DERP");
+    client.send("save");
+    assertThat(application.until("save")).isEqualTo("save");
+    application.send("saved");
+    assertThat(client.until("saved")).isEqualTo("saved");
+    assertThat(WriteQueues.areShrunk()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void probe_passesWithAPrimary_withoutTheApplication(boolean forwarded) throws Exception {
+    assertThat(
+            nodes
+                .route(forwarded, Map.of())
+                .entry()
+                .request("GET /.marmot/ready HTTP/1.1\nHost: a\n\n")
+                .message())
+        .startsWith("HTTP/1.1 200");
   }
 
   @Test

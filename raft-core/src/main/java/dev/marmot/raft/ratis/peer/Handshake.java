@@ -19,6 +19,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -49,7 +50,7 @@ final class Handshake {
   private byte[] key = {};
 
   /** A caller that has proved who it is. */
-  record Accepted(Wire wire, PeerHello hello) {}
+  record Accepted(Wire wire, PeerHello hello, Predicate<String> mayCall) {}
 
   Handshake(Socket socket, Trust trust) throws IOException {
     socket.setTcpNoDelay(true);
@@ -159,7 +160,10 @@ final class Handshake {
     } else {
       wire.greet(PeerReply.getDefaultInstance());
     }
-    return new Accepted(trusted(wire, caller(hello)), hello);
+    return new Accepted(
+        trusted(wire, caller(hello)),
+        hello,
+        method -> trust.tls().map(tls -> tls.allows(chain, method)).orElse(true));
   }
 
   private void checkCaller(PeerHello hello) throws DistrustException {

@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,7 @@ final class PeerSession {
 
   private final Wire wire;
   private final PeerHello caller;
+  private final Predicate<String> mayCall;
   private final PeerService service;
   private final ExecutorService calls;
   private final Executor writer;
@@ -38,6 +40,7 @@ final class PeerSession {
   PeerSession(Handshake.Accepted accepted, PeerService service, String name) {
     this.wire = accepted.wire();
     this.caller = accepted.hello();
+    this.mayCall = accepted.mayCall();
     this.service = service;
     this.calls = JobThread.open(name + "-calls"); // begins with the first of them
     this.writer = JobThread.open(name + "-answers"); // ends by itself
@@ -59,6 +62,12 @@ final class PeerSession {
         } else if (service.isDirect(request)) {
           direct = true;
           answerHere(request);
+        } else if (!mayCall.test(request.getMethod())) {
+          writeLater(
+              PeerReply.newBuilder()
+                  .setId(request.getId())
+                  .setError("the caller's certificate does not allow " + request.getMethod())
+                  .build());
         } else {
           calls.execute(() -> service.answer(request, caller, this::writeLater));
         }

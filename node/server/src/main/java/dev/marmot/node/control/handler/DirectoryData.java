@@ -6,6 +6,7 @@ import dev.marmot.node.feed.DirectoryArchive;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.text.Escapes;
+import dev.marmot.proto.v1.DirectoryStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.StatusReply;
@@ -89,20 +90,24 @@ public final class DirectoryData implements MemberData {
   public void describe(NodeSummary.Builder summary) {
     served.describe(summary);
     summary
+        .setDirectory(totals())
         .setRole(primaries.view().role().name())
         .setDatabaseBytes(directory.view().totals().getBytes());
   }
 
   @Override
   public void describe(StatusReply.Builder status) {
-    DirectoryView view = directory.view();
     status
-        .setDirectory(view.totals())
+        .setDirectory(totals())
         .setLastError(directory.error().map(Escapes::line).orElse(""))
         .setPrimary(primary());
   }
 
   PrimaryReply.Builder primary() {
     return PrimaryCalls.describe(primaries.view()).setStandbyWrites("refuse");
+  }
+
+  private DirectoryStatus.Builder totals() {
+    return directory.view().totals().toBuilder().setBackupMillis(archive.backupMillis());
   }
 }
