@@ -199,7 +199,7 @@ def _s3(home: Path, weed: str) -> Iterator[str]:
     with Service(home, "s3", [weed, "server", f"-dir={home}", "-ip=127.0.0.1", "-master.telemetry=false",
                               "-master.volumeSizeLimitMB=256", "-volume.max=50", "-s3", "-s3.ip.bind=0.0.0.0",
                               f"-s3.config={home}/s3.json"], 8333):
-        output(weed, "shell", "-master=127.0.0.1:9333", input="s3.bucket.create -name backups")
+        output(weed, "shell", "-master=127.0.0.1:9333", input=b"s3.bucket.create -name backups")
         yield f"?endpoint=http://{network.BRIDGE}:8333"
 
 

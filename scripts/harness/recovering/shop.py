@@ -44,6 +44,7 @@ class Shop:
         self._ids: set[int] = set()
 
     def found(self) -> None:
+        """Sets the cluster up, and its oracle."""
         self.plain.mkdir()
         with contextlib.closing(sqlite3.connect(self.plain / "shop.db")) as db:
             db.executescript(application.SCHEMA)

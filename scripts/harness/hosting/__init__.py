@@ -1,0 +1,1 @@
+"""Follows docs/guides/production.md on three machines with systemd."""
