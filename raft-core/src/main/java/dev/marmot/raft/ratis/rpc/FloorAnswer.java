@@ -22,6 +22,9 @@ final class FloorAnswer {
         follower.setAttemptedToInstallSnapshot();
         appender.getLeaderState().onFollowerCommitIndex(follower, reply.getSnapshotIndex());
         follower.updateNextIndex(reply.getSnapshotIndex() + 1);
+        // In an idle log no entry follows, and Ratis would look at a new member only after a
+        // time-out.
+        appender.getLeaderState().onFollowerSuccessAppendEntries(follower);
       }
       case NOT_LEADER -> appender.onFollowerTerm(reply.getTerm());
       default ->

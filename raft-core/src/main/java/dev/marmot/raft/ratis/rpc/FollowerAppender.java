@@ -156,7 +156,7 @@ final class FollowerAppender extends LogAppenderBase {
   /** Something has changed. Takes no lock, since Ratis may hold any. */
   @Override
   public void notifyLogAppender() {
-    if (hasAppendEntries() && System.nanoTime() - failedAt >= PAUSE_AFTER_FAILURE) {
+    if (hasWork() && System.nanoTime() - failedAt >= PAUSE_AFTER_FAILURE) {
       await(entriesAwaited, links.entries(), this::sendEntries);
     }
     if (hasNews()) {
@@ -205,6 +205,19 @@ final class FollowerAppender extends LogAppenderBase {
     restartAt(Math.max(getFollower().getMatchIndex() + 1, next));
   }
 
+  /**
+   * A new member must confirm the log's start, also if a heartbeat has shown that it lacks no
+   * entry.
+   */
+  private boolean hasWork() {
+    return hasAppendEntries() || awaitsFloor();
+  }
+
+  private boolean awaitsFloor() {
+    return getLeaderState().isFollowerBootstrapping(getFollower())
+        && !getFollower().hasAttemptedToInstallSnapshot();
+  }
+
   private boolean hasNews() {
     return getHeartbeatWaitTimeMs() <= 0 || (!telling && committedThere() > told.get());
   }
@@ -232,7 +245,7 @@ final class FollowerAppender extends LogAppenderBase {
 
   private synchronized @Nullable AppendEntriesRequestProto nextEntries() throws RaftLogIOException {
     boolean room = pending.isEmpty() || (flowing && pending.size() < MOST_PENDING);
-    if (meetingFloor || !room || !hasAppendEntries()) {
+    if (meetingFloor || !room || !hasWork()) {
       return null;
     }
     TermIndex begin = shouldNotifyToInstallSnapshot();
@@ -394,6 +407,7 @@ final class FollowerAppender extends LogAppenderBase {
   // ---- floors
 
   private void sendFloor(InstallSnapshotRequestProto request) {
+    boolean first = awaitsFloor();
     getFollower().updateLastRpcSendTime(false);
     var unused =
         RaftMethod.FLOOR
@@ -405,6 +419,9 @@ final class FollowerAppender extends LogAppenderBase {
                   }
                   synchronized (this) {
                     meetingFloor = false; // the next tick asks again, if need be
+                  }
+                  if (failure == null && first && !awaitsFloor()) {
+                    attempt(this::notifyLogAppender);
                   }
                 });
   }
