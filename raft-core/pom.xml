@@ -105,6 +105,7 @@
                     <exclude>org/apache/ratis/util/AtomicFileOutputStream.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitForSignal.class</exclude>
                     <exclude>org/apache/ratis/util/AwaitToRun*.class</exclude>
+                    <exclude>org/apache/ratis/util/PureJavaCrc32C.class</exclude>
                     <exclude>org/apache/ratis/util/JmxRegister.class</exclude>
                     <exclude>org/apache/ratis/util/JvmPauseMonitor*.class</exclude>
                     <!-- The messages of Ratis' other transports, examples and tests. -->
