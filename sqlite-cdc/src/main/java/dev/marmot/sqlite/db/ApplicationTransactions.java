@@ -64,7 +64,7 @@ public final class ApplicationTransactions {
   private long waitingAt;
   private long suspendedUntil;
   private volatile @Nullable WriteTurn applying;
-  private BooleanSupplier heldUp = () -> false;
+  private Supplier<Duration> heldUp = () -> Duration.ZERO;
   private volatile Runnable lastCheck = () -> {};
   private volatile ToIntFunction<IntSupplier> withoutSnapshot = IntSupplier::getAsInt;
 
@@ -75,7 +75,7 @@ public final class ApplicationTransactions {
         System::nanoTime,
         () -> EMBEDDED.contains(database),
         () -> SqliteCopies.check(database));
-    this.heldUp = WaitingClients.of(database)::areHeldUp;
+    this.heldUp = WaitingClients.of(database)::heldUpFor;
   }
 
   ApplicationTransactions(Supplier<WalLocks> locks, LongSupplier nanos) {
@@ -133,7 +133,12 @@ public final class ApplicationTransactions {
 
   /** See {@link WaitingClients#areHeldUp}. */
   public boolean holdsUpClients() {
-    return heldUp.getAsBoolean();
+    return holdsUpClients(WaitingClients.PATIENCE);
+  }
+
+  /** The same for at least this long. */
+  public boolean holdsUpClients(Duration time) {
+    return heldUp.get().compareTo(time) >= 0;
   }
 
   /** Whether a commit now could fail a transaction of the application. */

@@ -47,7 +47,12 @@ public final class WaitingClients {
   }
 
   /** Whether some wait, and none was served for a while. */
-  public synchronized boolean areHeldUp() {
-    return count > 0 && System.nanoTime() - sinceNanos >= PATIENCE.toNanos();
+  public boolean areHeldUp() {
+    return heldUpFor().compareTo(PATIENCE) >= 0;
+  }
+
+  /** The time in which some have waited and none was served. */
+  synchronized Duration heldUpFor() {
+    return Duration.ofNanos(count > 0 ? System.nanoTime() - sinceNanos : 0);
   }
 }

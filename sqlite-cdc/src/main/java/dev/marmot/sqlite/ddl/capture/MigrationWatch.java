@@ -295,10 +295,12 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
     boolean awaited = application.holdsUpClients();
     // Half a rebuild costs a single writer only bytes. Among several it would drop others' rows.
+    // The clients' time counts, since a new change often precedes the sending of the captured one.
     boolean over =
         !options.keeps(SchemaRule.QUIET_TIME)
             || seen.over(time, pace.gap(), awaited)
-            || (awaited && seen.isOverdue(time) && memory.state().writers().hasOneWriter());
+            || (application.holdsUpClients(Quiet.MOST_IF_AWAITED)
+                && memory.state().writers().hasOneWriter());
     if (!over) {
       turn = null;
     }

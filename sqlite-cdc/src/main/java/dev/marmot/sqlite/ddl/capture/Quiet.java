@@ -102,11 +102,6 @@ record Quiet(
     return !now.isBefore(still.plus(wait)) || !now.isBefore(begun.plus(most));
   }
 
-  /** Whether clients that wait have waited long enough, whatever has changed. */
-  boolean isOverdue(Instant now) {
-    return !now.isBefore(begun.plus(MOST_IF_AWAITED));
-  }
-
   /** Migrations lead to ever new schemas; scratch tables come and go. */
   private boolean isSeries() {
     return 2 * shapes.size() > changes;

@@ -1,12 +1,17 @@
 package dev.marmot.sqlite.ddl.capture;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.marmot.sqlite.WriterTerm;
+import dev.marmot.sqlite.bookkeeping.StoredTerm;
+import dev.marmot.sqlite.db.WaitingClients;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,6 +120,22 @@ class QuietTest {
     assertThat(series.over(now, gap, false)).isFalse();
     assertThat(series.over(now, gap, true)).isTrue();
     assertThat(rebuild.over(now.plus(gap), gap, true)).isFalse();
-    assertThat(rebuild.isOverdue(now)).isTrue();
+  }
+
+  @Test
+  void clientsOfAPrimary_waitOnce_howeverManyTablesFollow() throws SQLException {
+    StoredTerm.save(file.application, new WriterTerm(1, 2, false, Map.of()));
+    file.whileStopped();
+    WaitingClients clients = WaitingClients.of(file.path);
+    clients.add();
+    file.run("CREATE TABLE users_tmp1(a)");
+    await().pollInSameThread().until(file.watch::settled);
+
+    file.run("CREATE TABLE users_tmp2(a)");
+    assertThat(file.watch.settled()).isTrue();
+
+    clients.remove(true);
+    file.run("CREATE TABLE users_tmp3(a)");
+    assertThat(file.watch.settled()).isFalse();
   }
 }
