@@ -54,6 +54,9 @@ final class BlockMaintenance implements KeyAllocator {
   private boolean damaged;
   private boolean switches;
 
+  /** Whether the switch is committed. A copy has no blocks even then. */
+  private boolean switched;
+
   BlockMaintenance(
       Connection connection,
       SchemaTracker<TableWriter> tracker,
@@ -78,6 +81,7 @@ final class BlockMaintenance implements KeyAllocator {
   public void begin() throws SQLException {
     used.clear();
     foreign.clear();
+    switched = switched || (switches && KeyPolicy.isForAll(connection));
     switches = false;
     if (tables != tracker.tables()) {
       Set<String> covered = blocks.tables(connection, tracker.tables().schema());
@@ -183,7 +187,7 @@ final class BlockMaintenance implements KeyAllocator {
 
   @Override
   public void commit(ReplicaState before, ReplicaState after) throws SQLException {
-    if (switches && !blocks.areForAll(connection)) {
+    if (switches && !blocks.areForAll(connection) && !switched) {
       KeyPolicy.setForAll(connection);
       var unused = blocks.areForAll(connection);
     }

@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Tells in whose block the key of a new row is. Confined to the origin thread. */
 final class KeyOwnerships {
@@ -24,6 +25,9 @@ final class KeyOwnerships {
    * applied, and take a REPLACE of that row for a new row until then.
    */
   private final Map<Long, Long> chosen;
+
+  /** Closed with the connection. */
+  private @Nullable BlockTable blocks;
 
   KeyOwnerships(Connection connection) throws SQLException {
     this.connection = connection;
@@ -40,7 +44,10 @@ final class KeyOwnerships {
    */
   KeyOwnership of(long table, long key, ChangeLog.Cause cause) throws SQLException {
     if (!rules.containsKey(table)) {
-      rules.put(table, BlockTable.blockOf(connection, table).map(Block::rule));
+      if (blocks == null) {
+        blocks = new BlockTable(connection);
+      }
+      rules.put(table, blocks.of(table).map(Block::rule));
     }
     Optional<BlockRule> rule = rules.get(table);
     if (cause.numbered()) {

@@ -36,7 +36,8 @@ public final class WalSync {
 
   public void sync() throws IOException {
     try (FileChannel channel = FileChannel.open(wal, StandardOpenOption.WRITE)) {
-      channel.force(true);
+      channel.force(false); // includes its length
+
     } catch (NoSuchFileException e) {
       return;
     }

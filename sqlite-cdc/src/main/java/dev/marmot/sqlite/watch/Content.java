@@ -1,12 +1,5 @@
 package dev.marmot.sqlite.watch;
 
-import dev.marmot.sqlite.bookkeeping.SetBackCheck;
-import dev.marmot.sqlite.db.ImmutableFile;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -28,39 +21,6 @@ record Content(long schema, Optional<Marks> marks) {
    * @param start number of the last start; empty when there was none
    */
   record Marks(long file, long position, String start) {}
-
-  /** What the file itself says. SQLite opens it, so that its locks stay. */
-  static Content read(Path database) throws SQLException {
-    try (Connection plain = ImmutableFile.connect(database)) {
-      // A reader may have kept the newest pages in the write-ahead log: with this flag SQLite does
-      // not call it damage that the file is shorter than its first page says.
-      Statements.execute(plain, "PRAGMA writable_schema=ON");
-      long schema = Statements.number(plain, "PRAGMA main.schema_version");
-      boolean there =
-          Statements.number(
-                  plain,
-                  "SELECT count(*) FROM main.sqlite_schema WHERE name IN"
-                      + " ('__marmot_state','__marmot_meta')")
-              == 2;
-      return new Content(schema, there ? marks(plain) : Optional.empty());
-    }
-  }
-
-  private static Optional<Marks> marks(Connection plain) throws SQLException {
-    try (Query query =
-        new Query(
-            plain,
-            "SELECT file, position, (SELECT value FROM main.__marmot_meta WHERE key='"
-                + SetBackCheck.START
-                + "') FROM main.__marmot_state WHERE id=0"
-                + " AND EXISTS(SELECT 1 FROM main.__marmot_meta)")) {
-      Marks[] found = new Marks[1];
-      query.forEach(
-          row ->
-              found[0] = new Marks(row.number(0), row.number(1), row.isNull(2) ? "" : row.text(2)));
-      return Optional.ofNullable(found[0]);
-    }
-  }
 
   enum Judgement {
     /** What checkpoints may have made of the earlier content. */

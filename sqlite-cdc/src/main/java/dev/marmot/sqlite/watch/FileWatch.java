@@ -60,6 +60,9 @@ public final class FileWatch implements AutoCloseable {
   private final FileStamps stamps;
 
   @GuardedBy("this")
+  private final ContentReader reader;
+
+  @GuardedBy("this")
   private Sight sight;
 
   /** The newest that the file itself said; nothing before the first look. */
@@ -87,6 +90,7 @@ public final class FileWatch implements AutoCloseable {
     this.database = database;
     this.wal = wal;
     this.known = known;
+    this.reader = new ContentReader(database);
     this.connection = connection;
     this.opened = attributes();
     this.sight = opened;
@@ -332,7 +336,13 @@ public final class FileWatch implements AutoCloseable {
   @GuardedBy("this")
   private Judgement judgement(Duration quiet) throws SQLException {
     try {
-      Content now = Content.read(database);
+      Optional<Content> quick = reader.reread();
+      if (quick.isPresent()
+          && quick.get().after(content, committed(), quiet) == Judgement.FOLLOWS) {
+        content = quick.get();
+        return Judgement.FOLLOWS;
+      }
+      Content now = reader.read();
       Judgement judgement = now.after(content, committed(), quiet);
       if (judgement == Judgement.FOLLOWS) {
         content = now;
@@ -392,7 +402,8 @@ public final class FileWatch implements AutoCloseable {
   public synchronized void close() throws SQLException {
     if (doubt == null) {
       try (commits;
-          stamps) {
+          stamps;
+          reader) {
         connection.close();
       }
     }

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.ImmutableFile;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.keys.KeyPolicy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -32,7 +33,8 @@ class FileWatchTest {
     Path path = Files.createFile(directory.resolve("app.db"));
     DatabaseFile file = new DatabaseFile(path, Duration.ofSeconds(5));
     try (Connection application = file.connect();
-        Connection reader = file.connect()) {
+        Connection reader = file.connect();
+        ContentReader content = new ContentReader(path)) {
       Statements.execute(application, "PRAGMA journal_mode=WAL");
       Statements.execute(application, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
       Statements.execute(application, "PRAGMA wal_checkpoint(TRUNCATE)");
@@ -48,7 +50,7 @@ class FileWatchTest {
         assertThatThrownBy(() -> Statements.number(plain, "PRAGMA schema_version"))
             .hasMessageContaining("malformed");
       }
-      assertThat(Content.read(path).schema())
+      assertThat(content.read().schema())
           .isEqualTo(Statements.number(application, "PRAGMA schema_version"));
       Statements.execute(reader, "COMMIT");
     }
@@ -73,6 +75,28 @@ class FileWatchTest {
         assertThat(watch.isSound()).isFalse();
         await().until(watch::isSound);
       }
+    }
+  }
+
+  @Test
+  void reread_seesEachCheckpoint_untilTheSchemaChanges() throws Exception {
+    Path path = Files.createFile(directory.resolve("app.db"));
+    try (Connection application = new DatabaseFile(path, Duration.ofSeconds(5)).connect();
+        ContentReader content = new ContentReader(path)) {
+      Statements.execute(application, "PRAGMA journal_mode=WAL");
+      Statements.execute(application, "PRAGMA wal_autocheckpoint=1");
+      Bookkeeping.create(application, new Random(1));
+      KeyPolicy.setForAll(application); // a row in __marmot_meta
+      Statements.execute(application, "CREATE TABLE t(v)");
+      assertThat(content.read().marks()).isPresent();
+      for (long position : new long[] {7, 3}) {
+        Statements.execute(application, "INSERT INTO t VALUES(zeroblob(99000))");
+        Statements.execute(application, "UPDATE __marmot_state SET position=" + position);
+        assertThat(content.reread().flatMap(Content::marks).map(Content.Marks::position))
+            .contains(position);
+      }
+      Statements.execute(application, "CREATE TABLE u(v)");
+      assertThat(content.reread()).isEmpty();
     }
   }
 }

@@ -92,7 +92,7 @@ final class CommitCostTest {
 
   @Test
   void insert_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(44, 0, 69));
+    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(44, 0, 67));
   }
 
   @Test
