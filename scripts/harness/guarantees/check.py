@@ -60,7 +60,7 @@ history must be that of a single server. The faults are processes, operations (h
     made.add_argument("--rate", type=float, default=20,
                       help="transactions, and snapshots, per second and node (%(default)s)")
     made.add_argument("--recovery", type=float, default=10, metavar="SECONDS",
-                      help="within which all must replicate after the last fault (%(default)s)")
+                      help="within which all must replicate after each fault (%(default)s)")
     made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
     made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
     made.add_argument("--report", metavar="NAME",
@@ -136,9 +136,9 @@ class Run:
                 self.barrier(self.random.choice(cluster.nodes))
             if self.anomalies:
                 break
-        if (took := took or self.health.recover(kind)) > self.chosen.recovery:
-            self.anomalies.append(Anomaly(
-                "slow", f"all replicated only {took:.1f} s after the last fault: {kind}; {self.health.steps}"))
+        if not took:
+            self.health.recover(kind)
+        self.anomalies += self.health.slower_than(self.chosen.recovery)
         cluster.finish(cluster.writers + cluster.blogs, "stop-writing")
         for node in cluster.nodes:
             called = time.monotonic()

@@ -28,7 +28,7 @@ class Health:
     def __init__(self, cluster):
         self.cluster = cluster
         self.recoveries = []  # kind of the fault, and seconds
-        self.steps = ""  # of the last recovery
+        self.steps = []  # of each recovery
         self.most = dict.fromkeys(BOUNDS, 0)
         self.excuses = collections.defaultdict(list)
 
@@ -44,7 +44,7 @@ class Health:
     def recover(self, kind, since=None):
         """Returns the seconds from then, or now, until all replicate; a start of Java is among them."""
         begin = since or time.monotonic()
-        self.steps = self.cluster.await_replicating()
+        self.steps.append(self.cluster.await_replicating())
         self.recoveries.append((kind, time.monotonic() - begin))
         for node in self.cluster.nodes:
             own = next(member for member in node.status()["members"] if member["node"] == node.number)
@@ -54,6 +54,11 @@ class Health:
                          db.execute("SELECT count(*) FROM __marmot_change_log").fetchone()[0])
             self.most = {what: max(most, round(size)) for (what, most), size in zip(self.most.items(), sizes)}
         return self.recoveries[-1][1]
+
+    def slower_than(self, limit: float) -> list[Anomaly]:
+        """The recoveries that took more seconds."""
+        return [Anomaly("slow", f"all replicated only {took:.1f} s after a fault: {kind}; {steps}")
+                for (kind, took), steps in zip(self.recoveries, self.steps) if took > limit]
 
     def anomalies(self):
         """Of the whole run."""
