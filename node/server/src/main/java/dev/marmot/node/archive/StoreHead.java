@@ -4,6 +4,7 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * @param since when the cluster first wrote to the store
  * @param time when it last did; it also does while nothing changes
  * @param position up to which it has shipped
- * @param continues the history from which it was restored or recovered, {@link #ANY}, or empty
+ * @param continues the histories from which it descends, with spaces between them, {@link #ANY}, or
+ *     empty
  */
 public record StoreHead(Instant since, Instant time, long position, String continues) {
   /** For a history of an earlier release, which has not recorded its origin. */
@@ -33,7 +35,8 @@ public record StoreHead(Instant since, Instant time, long position, String conti
 
   /** Whether this history began as the continuation of another, which has been silent since. */
   boolean supersedes(String name, StoreHead other) {
-    return (continues.equals(name) || continues.equals(ANY)) && other.time.isBefore(since);
+    return (List.of(continues.split(" ", -1)).contains(name) || continues.equals(ANY))
+        && other.time.isBefore(since);
   }
 
   String json() {

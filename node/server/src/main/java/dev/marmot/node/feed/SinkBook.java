@@ -58,7 +58,8 @@ final class SinkBook {
     if (saved.getCluster().equals(cluster)) {
       merge(saved);
     } else { // it was recovered by force: sinks may have seen what is lost now
-      continues = saved.getHistory().isEmpty() ? saved.getContinues() : saved.getHistory();
+      // The last history may have ended before it reached the store.
+      continues = (saved.getContinues() + " " + saved.getHistory()).strip();
       saved.getSinksList().forEach(sink -> merge(sink.toBuilder().setPosition(LOST).build()));
     }
   }
@@ -84,7 +85,8 @@ final class SinkBook {
         && (history.isEmpty() || other.getHistory().compareTo(history) < 0)) {
       history = other.getHistory();
     }
-    continues = continues.isEmpty() ? other.getContinues() : continues;
+    continues =
+        continues.length() < other.getContinues().length() ? other.getContinues() : continues;
     other.getSinksList().forEach(this::merge);
   }
 

@@ -119,7 +119,7 @@ final class ArchiveTest {
 
   /** History a began at second 1, and b at second 10. */
   @ParameterizedTest
-  @CsvSource({"a, 9, b", "a, 11, a b", "'', 9, a b", "*, 9, b", "*, 11, a b"})
+  @CsvSource({"a, 9, b", "a unstored, 9, b", "a, 11, a b", "'', 9, a b", "*, 9, b", "*, 11, a b"})
   void newHistory_displacesOnlyASilentOneThatItContinues(
       String continues, int lastOfA, String meant) {
     Instant first = Instant.ofEpochSecond(1);

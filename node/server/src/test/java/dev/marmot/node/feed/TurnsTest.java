@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.SinkTurn;
 import dev.marmot.proto.v1.TurnsRequest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -57,5 +58,17 @@ final class TurnsTest {
     SinkBook recovered = new SinkBook(directory.resolve("sinks"), "recovered");
     assertThat(recovered.get("a").getPosition()).isEqualTo(SinkBook.LOST);
     assertThat(recovered.history()).isEmpty();
+  }
+
+  @Test
+  void repeatedRecovery_continuesAllEarlierHistories(@TempDir Path directory) throws IOException {
+    List<String> earlier = new ArrayList<>();
+    for (String cluster : List.of("first", "interrupted", "repeated")) {
+      SinkBook book = new SinkBook(directory.resolve("sinks"), cluster);
+      assertThat(book.states().getContinues()).isEqualTo(String.join(" ", earlier));
+      book.nameHistory();
+      book.save();
+      earlier.add(book.history());
+    }
   }
 }
