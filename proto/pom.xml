@@ -53,9 +53,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Names of variables in generated code would be 400 KB of the program. -->
+          <!-- Names of variables and line numbers in generated code would be 1 MB of the program. -->
           <parameters>false</parameters>
-          <debuglevel>source,lines</debuglevel>
+          <debuglevel>source</debuglevel>
           <compilerArgs combine.self="override"/>
           <annotationProcessorPaths combine.self="override"/>
         </configuration>

@@ -170,7 +170,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   /** The same for a folder that was set aside. */
   public DataChanges compareAside(Path folder) throws IOException {
     try (Manifest committed = manifest.committedView()) {
-      return AsideFolders.compare(folder, committed);
+      return FormerFolders.compare(folder, committed);
     }
   }
 

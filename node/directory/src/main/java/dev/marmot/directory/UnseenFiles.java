@@ -136,7 +136,7 @@ final class UnseenFiles {
     recountAt = now < recountAt ? recountAt : now + RECOUNT_MILLIS;
     for (Path one : present) {
       if (!sizes.containsKey(one)) {
-        sizes.put(one, AsideFolders.size(one));
+        sizes.put(one, FormerFolders.size(one));
       }
     }
   }

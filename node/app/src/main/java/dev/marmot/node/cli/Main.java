@@ -172,7 +172,7 @@ public final class Main implements Runnable {
     all.put("service", () -> ServiceCommand.line(environment));
     all.put("app", () -> AppCommand.line(environment));
     all.put("restore", () -> new RestoreCommand(environment));
-    all.put("aside", () -> AsideCommand.line(environment));
+    all.put("aside", () -> FormerDataCommand.line(environment));
     all.put("recover", () -> new RecoverCommand(environment));
     all.put("reset", () -> new ResetCommand(environment));
     all.put("verify", () -> new VerifyCommand(environment));

@@ -76,9 +76,15 @@ class ReadOnlyCommandsTest {
           "feed status",
           "watch --from snapshot --count 1",
           "work",
+          "aside",
+          "aside compare app.db.before-1",
+          "restore $dir/backup.db --dry-run",
           "barrier",
           "verify",
           "support-bundle $out/support.zip");
+
+  /** These fail: the node has no application, and nobody confirms. */
+  private static final List<String> REFUSED = List.of("app logs", "aside clear --all");
 
   /** These ask a node whose database was replaced. */
   private static final List<String> PREVIEW_A_RESET =
@@ -91,6 +97,7 @@ class ReadOnlyCommandsTest {
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
                   + "policy add,policy remove,init,token create,token revoke,"
+                  + "app stop,app start,app restart,primary trial,certs rotate,service remove,"
                   + "primary move,primary keep-unsent,writers,conflicts restore,conflicts dismiss,voting,demo,bench,warm-up")
               .split(",", -1));
 
@@ -111,7 +118,7 @@ class ReadOnlyCommandsTest {
     Map<String, CommandLine> commands = new TreeMap<>();
     addCommands("", new Main().commandLine(environment), commands);
     List<String> reading =
-        Stream.of(READ_FILES, ASK_A_NODE, PREVIEW_A_RESET).flatMap(List::stream).toList();
+        Stream.of(READ_FILES, ASK_A_NODE, REFUSED, PREVIEW_A_RESET).flatMap(List::stream).toList();
 
     assertThat(commands.keySet()).containsAll(CHANGE);
     assertThat(commands.remove("token list"))
@@ -258,11 +265,18 @@ class ReadOnlyCommandsTest {
     assertThat(marmot("verify" + pane, database)).as("%s", output).isZero();
     List<String> lines = new ArrayList<>(List.of("doctor $db"));
     ASK_A_NODE.forEach(line -> lines.add(line + pane));
+    Path kept = Files.copy(directory.resolve("backup.db"), Path.of(database + ".before-1"));
     for (String line : lines) {
       Map<String, String> before = running(database);
       assertThat(marmot(line, database)).as("%s: %s", line, output).isZero();
       assertThat(running(database)).as(line).isEqualTo(before);
     }
+    for (String line : REFUSED) {
+      Map<String, String> before = running(database);
+      assertThat(marmot(line + pane, database)).as("%s: %s", line, output).isNotZero();
+      assertThat(running(database)).as(line).isEqualTo(before);
+    }
+    assertThat(kept).hasSameBinaryContentAs(directory.resolve("backup.db"));
     assertThat(marmot(RECOVER, database)).isEqualTo(1);
     assertThat(output.toString()).contains("another running Marmot uses it");
   }

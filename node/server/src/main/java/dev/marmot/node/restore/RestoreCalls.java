@@ -51,7 +51,7 @@ public final class RestoreCalls implements AutoCloseable {
   private final RestoreParts node;
   private final LongWork work;
   private final SingleJob job;
-  private final SetAside aside;
+  private final FormerData aside;
   private final Path scratch;
   private volatile Optional<Plan> previewed = Optional.empty();
   private volatile boolean restoring;
@@ -71,7 +71,7 @@ public final class RestoreCalls implements AutoCloseable {
             node.config().self() + "-restore",
             "do this now",
             "a restore or a comparison is running");
-    this.aside = new SetAside(node);
+    this.aside = new FormerData(node);
     this.scratch = node.config().raft().directory().resolve("restore");
     discardPreview();
   }

@@ -1,6 +1,6 @@
 package dev.marmot.node.restore;
 
-import dev.marmot.directory.AsideFolders;
+import dev.marmot.directory.FormerFolders;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.identity.NodeDirectory;
@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The copies that a node keeps until the operator deletes them. Immutable. */
-record SetAside(RestoreParts node) {
+record FormerData(RestoreParts node) {
   AsideReply list() {
     Path data = node.config().database().toAbsolutePath();
     String name = Pattern.quote(String.valueOf(data.getFileName()));
@@ -40,7 +40,12 @@ record SetAside(RestoreParts node) {
         items.addAll(
             items(
                 data.resolveSibling(""),
-                name + "-wal\\.orphan-.*",
+                name + "\\.before-[0-9]{1,9}",
+                "tables that a migration left different"));
+        items.addAll(
+            items(
+                data.resolveSibling(""),
+                name + "-wal\\.(orphan|before)-.*",
                 "a write-ahead log without its database"));
       }
       items.sort(Comparator.comparingLong(AsideItem::getTimeMillis));
@@ -62,7 +67,7 @@ record SetAside(RestoreParts node) {
                   .setName(name)
                   .setPath(path.toString())
                   .setWhat(what)
-                  .setBytes(AsideFolders.size(path))
+                  .setBytes(FormerFolders.size(path))
                   .setTimeMillis(Files.getLastModifiedTime(path).toMillis())
                   .build());
         }
@@ -100,7 +105,7 @@ record SetAside(RestoreParts node) {
           "cannot delete %s: a restore or reset has not finished, and may need it; see `marmot status`"
               .formatted(name));
     }
-    AsideFolders.delete(path);
+    FormerFolders.delete(path);
     return list();
   }
 }

@@ -20,13 +20,13 @@ import picocli.CommandLine.Parameters;
     description =
         "Lists the data that this node has set aside. That is what it had before a restore or a join, and files that the cluster had not seen.",
     mixinStandardHelpOptions = true)
-final class AsideCommand extends ReplyCommand {
-  private AsideCommand(Environment environment) {
+final class FormerDataCommand extends ReplyCommand {
+  private FormerDataCommand(Environment environment) {
     super(environment);
   }
 
   static CommandLine line(Environment environment) {
-    return new CommandLine(new AsideCommand(environment))
+    return new CommandLine(new FormerDataCommand(environment))
         .addSubcommand("compare", new Compare(environment))
         .addSubcommand("clear", new Clear(environment));
   }

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Examines and deletes what is set aside, which may have paths of any length. Stateless. */
-public final class AsideFolders {
-  private static final Logger log = LoggerFactory.getLogger(AsideFolders.class);
+public final class FormerFolders {
+  private static final Logger log = LoggerFactory.getLogger(FormerFolders.class);
 
-  private AsideFolders() {}
+  private FormerFolders() {}
 
   /** The bytes of a file, or of all files below a folder. */
   public static long size(Path top) throws IOException {
