@@ -405,6 +405,7 @@
                     <exclude>org/wildfly/common/selector/*</exclude>
                     <exclude>org/wildfly/common/xml/*</exclude>
                     <!-- Classes that none in use refers to. -->
+                    <exclude>ch/qos/logback/core/boolex/ExpressionPropertyCondition*</exclude>
                     <exclude>com/google/api/HttpBody*</exclude>
                     <exclude>com/google/common/base/CaseFormat*</exclude>
                     <exclude>com/google/common/base/Finalizable*</exclude>
@@ -440,6 +441,8 @@
                     <exclude>com/google/protobuf/Option*</exclude>
                     <exclude>com/google/protobuf/SourceContext*</exclude>
                     <exclude>com/google/protobuf/StringValue*</exclude>
+                    <exclude>com/google/protobuf/Struct$*</exclude>
+                    <exclude>com/google/protobuf/Struct.class</exclude>
                     <exclude>com/google/protobuf/Type$*</exclude>
                     <exclude>com/google/protobuf/Type.class</exclude>
                     <exclude>com/google/protobuf/Value*</exclude>

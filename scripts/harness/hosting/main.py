@@ -156,6 +156,20 @@ def _container(machines: list[Machine]) -> None:
     expect("its page, without the first server's service", machines[1].do("curl -fsS 127.0.0.1:8083"), "hello")
 
 
+def _recover(machines: list[Machine], clients: list[Client]) -> None:
+    """Root recovers services on the last server, one of which belongs to another user."""
+    _found(machines, """install -d -o ntfy /srv/rows
+        runuser -u ntfy sqlite3 /srv/rows/app.db 'CREATE TABLE t(k TEXT NOT NULL PRIMARY KEY)'
+        marmot init --service --cluster rows /srv/rows/app.db""")
+    *lost, survivor = machines
+    for machine in lost:
+        machine.crash()
+    for cluster in ("rows", *NAMES):
+        expect(f"the recovery of {cluster}", survivor.do(f"marmot recover --yes --cluster {cluster}"), "marmot join")
+    if missing := [word for client in clients for word in client.lost()]:
+        raise RuntimeError(f"the survivor lacks {missing}")
+
+
 def main() -> None:
     """scripts/check site."""
     options = command.parser("check site", """\
@@ -181,3 +195,4 @@ machines of systemd-nspawn in a network of their own. Linux, as root.""").parse_
         _cut_off(machines, clients)
         _php(machines)
         _container(machines)
+        _recover(machines, clients)

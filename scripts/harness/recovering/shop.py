@@ -9,6 +9,7 @@ import sqlite3
 import urllib.request
 from pathlib import Path
 
+from .. import command
 from ..node import wait
 from ..setting_up import STATE, Server, join_line
 from . import application
@@ -52,7 +53,15 @@ class Shop:
             wipe(server)
         self.servers[0].do(f"mkdir shop && sqlite3 shop/shop.db {shlex.quote(application.SCHEMA)}")
         self.servers[0].begin(f"marmot init {self.options}")
+        self._decline_join(self.servers[1], join_line(self.servers[0].printed("token revoke")))
         self.join(self.servers[0])
+
+    @staticmethod
+    def _decline_join(server: Server, line: str) -> None:
+        """On a terminal it asks before it replaces data."""
+        server.do("mkdir shop && sqlite3 shop/shop.db 'CREATE TABLE own AS SELECT 1' && cp -r shop own")
+        command.expect("a join over data", server.do(f"script -qec {shlex.quote(line)} /dev/null <<< n", 1), "[y/N]")
+        server.do("diff -r shop own && rm -r shop own")
 
     def join(self, first: Server) -> None:
         """Runs the command that a server has printed on the others."""

@@ -1,6 +1,7 @@
 package dev.marmot.node;
 
 import dev.marmot.node.config.ExecConfig;
+import dev.marmot.node.config.ExecProgram;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.handler.Served;
@@ -62,6 +63,7 @@ final class Availability implements Served {
   private final CompletableFuture<RestoreCalls> restores = new CompletableFuture<>();
   private volatile Optional<Supervisor> supervised = Optional.empty();
   private volatile boolean untried;
+  private volatile Optional<ExecProgram> program = Optional.empty();
   private volatile Optional<ReleaseTrial> trial = Optional.empty();
 
   Availability(NodeConfig config, Parts parts, WritableReplica replica, ProxyAssembly proxy)
@@ -228,7 +230,13 @@ final class Availability implements Served {
             obstacle().map(List::of),
             supervised.map(Supervisor::warnings),
             Optional.of(maintenance.join().warnings()),
-            Optional.of(proxy.warnings()))
+            Optional.of(proxy.warnings()),
+            program
+                .filter(ExecProgram::isMissing)
+                .map(
+                    any ->
+                        List.of(
+                            "this node cannot run the application: the program of --exec or --exec-before is missing; install it, and run `marmot primary trial`")))
         .flatMap(Optional::stream)
         .flatMap(List::stream)
         .toList();
@@ -266,6 +274,7 @@ final class Availability implements Served {
     primaries.standsUnless(supervisor.port()::obstacle);
     Path ran = config.raft().directory().resolve("application-ran");
     untried = !Files.exists(ran);
+    program = exec.program();
     supervisor.onFirstRun(
         () -> {
           untried = false;

@@ -124,6 +124,9 @@ class ReadOnlyCommandsTest {
     assertThat(commands.remove("token list"))
         .as("SetupTest has its case, on a node from init")
         .isNotNull();
+    assertThat(commands.remove("join"))
+        .as("it asks only on a terminal, where scripts/check recovery says no")
+        .isNotNull();
     commands.forEach(
         (name, command) -> {
           boolean dryRun =

@@ -24,7 +24,8 @@ public record ExecConfig(
     Optional<Duration> grace,
     Set<String> passed,
     Optional<HealthConfig> health,
-    Optional<String> release) {
+    Optional<String> release,
+    Optional<ExecProgram> program) {
   /** The option that holds the command. */
   public static final String OPTION = "exec";
 
@@ -121,7 +122,13 @@ public record ExecConfig(
         .map(
             text ->
                 new ExecConfig(
-                    asUser.apply(text), stop.map(asUser), grace, passed, health, release));
+                    asUser.apply(text),
+                    stop.map(asUser),
+                    grace,
+                    passed,
+                    health,
+                    release,
+                    ExecProgram.of(before.or(() -> command).orElseThrow())));
   }
 
   private static String user(String name) {

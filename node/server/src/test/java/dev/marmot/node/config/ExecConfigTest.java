@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ExecConfigTest {
   private static NodeConfig load(String... pairs) {
@@ -35,7 +37,8 @@ class ExecConfigTest {
                 Optional.empty(),
                 Set.of("AUTH_KEY", "B"),
                 Optional.empty(),
-                Optional.empty()));
+                Optional.empty(),
+                Optional.of(new ExecProgram("serve"))));
     assertThat(config.options()).containsEntry("exec", "set");
     assertThat(config.toString()).doesNotContain("hunter2");
   }
@@ -77,5 +80,21 @@ class ExecConfigTest {
     Path file = Files.writeString(folder.resolve("marmot.yaml"), "exec: [gitea, web]");
 
     assertThatThrownBy(() -> ConfigFile.read(file, name -> "")).hasMessageContaining("not a list");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "not-installed serve, true",
+    "exec ./not-installed, true",
+    "sh -c true, false",
+    "/bin/sh, false",
+    "cd /srv && ./app, false",
+    "A=1 app, false",
+    "exec -a app sh, false",
+    "serve () { true; }, false"
+  })
+  void missingProgram_isReportedOnlyWhenCertain(String command, boolean missing) {
+    assertThat(ExecProgram.of(command).filter(ExecProgram::isMissing).isPresent())
+        .isEqualTo(missing);
   }
 }

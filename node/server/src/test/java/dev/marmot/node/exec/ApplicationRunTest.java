@@ -172,6 +172,7 @@ class ApplicationRunTest {
             Optional.empty(),
             Set.of(),
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     ApplicationCommand command =
         new ApplicationCommand(

@@ -430,6 +430,7 @@ class SupervisorTest {
             Optional.of(grace),
             Set.of("MARMOT_USER"),
             health,
+            Optional.empty(),
             Optional.empty()),
         new NodeId(2),
         Map.of("MARMOT_DB_PATH", folder.resolve("app.db").toString()));
