@@ -82,10 +82,13 @@ class Shop:
 
     def primary(self) -> Server:
         """Any server if all write."""
-        def serving() -> list[Server]:
-            return [one for one in self.servers if one.alive and one.api("primary").get("serving")]
+        found: list[Server] = []
+
+        def serving() -> bool:
+            found.extend(one for one in self.servers if one.alive and one.api("primary").get("serving"))
+            return bool(found)
         wait(serving, "a primary", pause=0.2)
-        return serving()[0]
+        return found[0]
 
     def perform(self, server: Server, action: str, word: str) -> None:
         """Through a proxy, and on the plain directory."""
