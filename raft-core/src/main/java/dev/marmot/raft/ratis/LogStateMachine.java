@@ -10,6 +10,7 @@ import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.raft.ratis.rpc.RaftTransport;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.RaftPeerRole;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RoleInfoProto;
 import dev.marmot.shaded.ratis.protocol.Message;
 import dev.marmot.shaded.ratis.protocol.RaftGroupId;
@@ -123,6 +124,17 @@ final class LogStateMachine extends BaseStateMachine {
   @Override
   public CompletableFuture<@Nullable TermIndex> notifyInstallSnapshotFromLeader(
       RoleInfoProto role, TermIndex first) {
+    // A leader asks every newcomer, also one that has got the entries meant for its former life.
+    if (copies
+        .division(log)
+        .filter(
+            it ->
+                it.getRaftConf().getPeer(it.getId(), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)
+                        == null
+                    && it.getRaftLog().contains(first))
+        .isPresent()) {
+      return CompletableFuture.completedFuture(null);
+    }
     RaftPeerId leader = RaftPeerId.valueOf(role.getFollowerInfo().getLeaderInfo().getId().getId());
     return RaftNames.node(leader)
         .map(node -> meeting.meet(node, first.getIndex()))

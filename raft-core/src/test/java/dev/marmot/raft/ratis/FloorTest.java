@@ -13,6 +13,7 @@ import dev.marmot.raft.RaftNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -177,6 +178,40 @@ final class FloorTest {
         .atMost(TestCluster.PATIENCE)
         .until(() -> cluster.seen(3, SHARD).stream().anyMatch(it -> it.text().equals("after")));
     assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void floorArrivesWhileTheLogOpens_isMetAfterwards() throws Exception {
+    long last = leaveThirdNodeBehind();
+    raise(SHARD, last, 50, 1);
+    awaitFloor(1, SHARD, last - 6);
+    cluster.start(3);
+    await().until(() -> cluster.recorder(3).asked().containsKey(SHARD));
+    LogCopy copy = cluster.ratisNode(3).copies().copy(SHARD);
+    LogStateMachine before = Objects.requireNonNull(copy.machine());
+
+    copy.ended(before, "the test has closed it");
+    synchronized (copy.floor()) { // the opening waits here, for several heartbeats
+      await().during(Duration.ofSeconds(2)).until(() -> copy.machine() != before);
+    }
+    cluster.recorder(3).caughtUp().complete(true);
+
+    await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last);
+  }
+
+  @Test
+  void newcomerWithTheEntriesOfItsFormerLife_needsNoSnapshot() throws IOException {
+    long last = leaveThirdNodeBehind();
+    cluster.lose(3);
+    cluster.startJoining(3, 1);
+    cluster.node(1).transferLeadership(SHARD, new NodeId(2)).toCompletableFuture().join();
+    await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last);
+    raise(SHARD, last, 50, 2);
+    await().until(() -> cluster.node(2).read(SHARD, last - 11) instanceof OrderedLogs.Unavailable);
+
+    cluster.join(1, 3);
+
+    assertThat(cluster.recorder(3).asked()).isEmpty();
   }
 
   /** Node 1 leads the shard. Returns the last index, which the stopped node 3 lacks. */

@@ -16,7 +16,10 @@ final class FloorAnswer {
     FollowerInfo follower = appender.getFollower();
     follower.updateLastRpcResponseTime();
     switch (reply.getResult()) {
-      case SUCCESS, SNAPSHOT_UNAVAILABLE -> follower.setAttemptedToInstallSnapshot();
+      case SUCCESS, SNAPSHOT_UNAVAILABLE -> {
+        follower.setAttemptedToInstallSnapshot();
+        appender.getLeaderState().onFollowerSuccessAppendEntries(follower);
+      }
       case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
         follower.setSnapshotIndex(reply.getSnapshotIndex());
         follower.setAttemptedToInstallSnapshot();

@@ -381,8 +381,13 @@ final class FollowerAppender extends LogAppenderBase {
     switch (reply.getResult()) {
       case SUCCESS -> {
         leader.onFollowerCommitIndex(follower, reply.getFollowerCommit());
-        if (follower.updateMatchIndex(reply.getMatchIndex())) {
-          follower.updateNextIndex(reply.getMatchIndex() + 1);
+        // A newcomer that lacks no entry acknowledges none. What it has committed, it has synced.
+        long match =
+            leader.isFollowerBootstrapping(follower)
+                ? Math.max(reply.getMatchIndex(), reply.getFollowerCommit())
+                : reply.getMatchIndex();
+        if (follower.updateMatchIndex(match)) {
+          follower.updateNextIndex(match + 1);
           leader.onFollowerSuccessAppendEntries(follower);
         }
         synchronized (this) {

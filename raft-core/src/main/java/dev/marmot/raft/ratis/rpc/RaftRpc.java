@@ -137,11 +137,17 @@ final class RaftRpc implements RaftServerRpc, PeerService.Visits {
             request -> work(request.getServerRequest(), () -> server.installSnapshot(request))));
   }
 
-  /** Throws for a log that is not here, so that nobody can have gates made without end. */
+  /**
+   * Throws for a log that is not here, so that nobody can have gates made without end, and for one
+   * that is being opened. Ratis (3.3.0) would fail halfway through a floor then, and refuse all
+   * entries for good.
+   */
   private TermGate gate(RaftRpcRequestProto header) throws IOException {
     RaftGroupId group = ProtoUtils.toRaftGroupId(header.getRaftGroupId());
-    if (!gates.containsKey(group)) {
-      var unused = server.getDivision(group);
+    try {
+      var unused = server.getDivision(group).getRaftLog();
+    } catch (IllegalStateException e) {
+      throw new IOException("the log is being opened", e);
     }
     return gates.computeIfAbsent(group, first -> new TermGate());
   }
