@@ -60,6 +60,9 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
   /** Whether to sync a small file each second, so that a disk that hangs is noticed at once. */
   default void probeDisk(boolean on) {}
 
+  /** This node should lead the order log, if it is near and the operator has chosen no other. */
+  default void preferLeader(Optional<NodeId> node) {}
+
   /**
    * Everybody in the cluster, as this node's copy of the order log knows; before that, everybody in
    * the options.

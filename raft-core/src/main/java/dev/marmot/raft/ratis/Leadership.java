@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +57,9 @@ final class Leadership {
   /** In ticks: how often members are asked whether they may lead. */
   private static final int ASK_EVERY = 4;
 
+  /** The round trip up to which a leader moves no farther from the majority than it was. */
+  private static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final NodeId self;
   private final Members members;
   private final LogCopies copies;
@@ -70,6 +74,11 @@ final class Leadership {
 
   /** Who said lately whether it may lead. */
   private final Map<NodeId, Boolean> able = new ConcurrentHashMap<>();
+
+  /** Who has answered that quickly at least once; a slow answer may come from load. */
+  private final Set<NodeId> near = ConcurrentHashMap.newKeySet();
+
+  private volatile Optional<NodeId> preferred = Optional.empty();
 
   // Confined to the timer thread, like the balancer.
   private boolean leading;
@@ -106,6 +115,10 @@ final class Leadership {
             request ->
                 new Draining(members, copies, logs, gate, timer).run().thenApply(done -> EMPTY)),
         REBALANCE.by(request -> unpinned()));
+  }
+
+  void prefer(Optional<NodeId> node) {
+    preferred = node;
   }
 
   /** By the operator: it stays there. */
@@ -273,6 +286,7 @@ final class Leadership {
     if (!leading) {
       balancer.notLeading();
       able.clear();
+      near.clear();
     } else {
       balance();
     }
@@ -296,12 +310,17 @@ final class Leadership {
   }
 
   private void askWhetherAble(NodeId node) {
+    long asked = System.nanoTime();
     var unused =
         MemberCalls.ALIVE
             .call(peers.to(node), AliveRequest.getDefaultInstance(), CALL_TIMEOUT)
             .whenComplete(
-                (reply, failure) ->
-                    able.put(node, reply != null && reply.getMayLead() && reply.getMember()));
+                (reply, failure) -> {
+                  if (reply != null && System.nanoTime() - asked < NEAR_NANOS) {
+                    near.add(node);
+                  }
+                  able.put(node, reply != null && reply.getMayLead() && reply.getMember());
+                });
   }
 
   private Set<NodeId> liveVoters() {
@@ -320,7 +339,12 @@ final class Leadership {
     pins.values().removeIf(node -> !live.contains(node));
     live.removeIf(node -> !able.getOrDefault(node, false));
     return new LeaderBalancer.View(
-        logs.otherLeader(LogId.ORDER), logIds.size(), leaders, live, pins.keySet());
+        logs.otherLeader(LogId.ORDER),
+        logIds.size(),
+        leaders,
+        live,
+        pins.keySet(),
+        preferred.filter(node -> node.equals(self) || near.contains(node)));
   }
 
   /** This node leads the order log, and no leader will move until the live nodes change. */

@@ -222,6 +222,11 @@ public final class RatisNode implements RaftNode {
     Optional.ofNullable(running).ifPresent(now -> now.links().disk().enable(on));
   }
 
+  @Override
+  public void preferLeader(Optional<NodeId> node) {
+    Optional.ofNullable(running).ifPresent(now -> now.leadership().prefer(node));
+  }
+
   /** This node leads the order log, and leaders stay where they are until the live nodes change. */
   boolean leadersSettled() {
     Running now = running;

@@ -3,15 +3,18 @@ package dev.marmot.raft.shard;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when leaders are spread: once after each change of the set of live nodes. Confined to one
- * thread.
+ * Decides when leaders are spread: once after each change of the live nodes or the preferred
+ * leader. Confined to one thread.
  *
  * <p>Only the leader of the order log acts. Between two changes nothing is moved, and what the
  * operator moved not even then. A node that takes the order log over from a live leader takes over
@@ -23,6 +26,7 @@ public final class LeaderBalancer {
   private final long settleNanos;
   private @Nullable Set<NodeId> live;
   private int logs;
+  private Optional<NodeId> preferred = Optional.empty();
   private long since;
   private boolean due;
   private boolean inherited;
@@ -41,17 +45,20 @@ public final class LeaderBalancer {
    * @param leaders known leaders
    * @param live nodes that answered lately and may lead
    * @param fixed logs that the operator moved
+   * @param preferred who should lead the order log
    */
   public record View(
       Optional<NodeId> formerLeader,
       int logs,
       Map<LogId, NodeId> leaders,
       Set<NodeId> live,
-      Set<LogId> fixed) {
+      Set<LogId> fixed,
+      Optional<NodeId> preferred) {
     public View {
       leaders = Map.copyOf(leaders);
       live = Set.copyOf(live);
       fixed = Set.copyOf(fixed);
+      preferred = fixed.contains(LogId.ORDER) ? Optional.empty() : preferred.filter(live::contains);
     }
   }
 
@@ -59,6 +66,7 @@ public final class LeaderBalancer {
   public void notLeading() {
     live = null;
     requested = false;
+    preferred = Optional.empty();
   }
 
   /** Called regularly while this node leads the order log: the moves that are due now. */
@@ -77,6 +85,12 @@ public final class LeaderBalancer {
       attempts = 0;
     }
     logs = view.logs();
+    if (!preferred.equals(view.preferred())) {
+      preferred = view.preferred();
+      if (orderMove(view).isPresent()) {
+        request(nowNanos);
+      }
+    }
     if (!due || nowNanos - since < settleNanos || !allLed(view)) {
       return List.of();
     }
@@ -85,7 +99,26 @@ public final class LeaderBalancer {
     if (inherited && view.formerLeader().filter(view.live()::contains).isPresent()) {
       return List.of();
     }
-    return Placement.moves(view.leaders(), view.live(), view.fixed());
+    return moves(view);
+  }
+
+  /** The order log moves last, since this node stops balancing then. */
+  private static List<Move> moves(View view) {
+    Map<LogId, NodeId> leaders = new HashMap<>(view.leaders());
+    Set<LogId> fixed = new HashSet<>(view.fixed());
+    if (view.preferred().isPresent()) {
+      leaders.put(LogId.ORDER, view.preferred().get());
+      fixed.add(LogId.ORDER);
+    }
+    return Stream.concat(
+            Placement.moves(leaders, view.live(), fixed).stream(), orderMove(view).stream())
+        .toList();
+  }
+
+  private static Optional<Move> orderMove(View view) {
+    return view.preferred()
+        .filter(node -> !node.equals(view.leaders().get(LogId.ORDER)))
+        .map(node -> new Move(LogId.ORDER, node));
   }
 
   /** Leaders are to be spread, whatever has changed. */

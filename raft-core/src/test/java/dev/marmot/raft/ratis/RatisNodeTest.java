@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -267,6 +269,31 @@ final class RatisNodeTest {
     await()
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(() -> assertThat(leaderCounts()).containsExactly(5, 6, 6));
+  }
+
+  @Test
+  void preferredLeader_getsTheOrderLog() throws IOException {
+    cluster.close();
+    cluster = new TestCluster(directory, 2);
+    cluster.start(1, 2, 3);
+    cluster.awaitSettled();
+    NodeId other =
+        new NodeId(
+            Objects.requireNonNull(TestCluster.leaders(cluster.node(1)).get(LogId.ORDER)).value()
+                    % 3
+                + 1);
+
+    for (int node = 1; node <= 3; node++) {
+      cluster.node(node).preferLeader(Optional.of(other));
+    }
+
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(
+            () -> {
+              assertThat(TestCluster.leaders(cluster.node(2))).containsEntry(LogId.ORDER, other);
+              assertThat(leaderCounts()).containsExactly(1, 1, 1);
+            });
   }
 
   private List<Integer> leaderCounts() {

@@ -20,6 +20,7 @@ final class LeaderBalancerTest {
       Map.of(LogId.ORDER, N1, LogId.shard(1), N1, LogId.shard(2), N1);
 
   private Set<LogId> fixed = Set.of();
+  private Optional<NodeId> preferred = Optional.empty();
   private final LeaderBalancer balancer = new LeaderBalancer(Duration.ofSeconds(2));
 
   @Test
@@ -40,6 +41,31 @@ final class LeaderBalancerTest {
     balancer.request(seconds(4));
     assertThat(at(5, ALL_ON_N1, ALL)).isEmpty();
     assertThat(at(6, ALL_ON_N1, ALL)).hasSize(2);
+  }
+
+  @Test
+  void decide_preferredLeader_getsTheOrderLogLastAndOnce() {
+    assertThat(decide(0, ALL_ON_N1, ALL, Optional.of(N2))).isEmpty();
+    assertThat(decide(5, ALL_ON_N1, ALL, Optional.of(N2))).isEmpty();
+    preferred = Optional.of(N3);
+
+    assertThat(at(6, ALL_ON_N1, ALL)).isEmpty();
+    assertThat(at(8, ALL_ON_N1, ALL))
+        .containsExactly(new Move(LogId.shard(2), N2), new Move(LogId.ORDER, N3));
+    assertThat(at(100, ALL_ON_N1, ALL)).isEmpty();
+  }
+
+  @Test
+  void decide_preferredLeaderIsDownOrTheOperatorHasChosen_leavesTheOrderLog() {
+    preferred = Optional.of(N3);
+    assertThat(at(0, ALL_ON_N1, Set.of(N1, N2))).isEmpty();
+    assertThat(at(2, ALL_ON_N1, Set.of(N1, N2))).containsExactly(new Move(LogId.shard(2), N2));
+
+    fixed = Set.of(LogId.ORDER);
+    assertThat(at(3, ALL_ON_N1, ALL)).isEmpty();
+    assertThat(at(5, ALL_ON_N1, ALL))
+        .extracting(Move::log)
+        .containsExactly(LogId.shard(2), LogId.shard(1));
   }
 
   @Test
@@ -104,7 +130,7 @@ final class LeaderBalancerTest {
   private List<Move> decide(
       double seconds, Map<LogId, NodeId> leaders, Set<NodeId> live, Optional<NodeId> former) {
     return balancer.decide(
-        seconds(seconds), new LeaderBalancer.View(former, 3, leaders, live, fixed));
+        seconds(seconds), new LeaderBalancer.View(former, 3, leaders, live, fixed, preferred));
   }
 
   private static long seconds(double seconds) {
