@@ -12,6 +12,7 @@ import java.nio.file.WatchService;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,20 +20,21 @@ import org.slf4j.LoggerFactory;
  * Calls back when the {@code -wal} file or the database itself changes, and now and then anyway.
  * Thread-safe.
  *
- * <p>The system tells of the first write after a rest. Then it is asked no more until nobody has
- * committed for a while: each page that somebody writes to a watched folder costs twice as much.
- * The poll is the safety net for lost events and for file systems that report none. The applier's
- * commits wake only if they leave something to capture.
+ * <p>Events announce single commits. Frequent or long ones are polled for: each page that somebody
+ * writes to a watched folder costs twice as much. The poll is the safety net for lost events and
+ * for file systems that report none. The applier's commits wake only if they leave something to
+ * capture.
  */
 public final class CommitWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CommitWatch.class);
 
   private static final long PAUSE_MILLIS = 1;
 
-  /** Somebody who commits often does it again within this time. */
-  private static final long FOLLOWS_MILLIS = 20;
+  /** A write mostly becomes a commit within this time. */
+  private static final long FOLLOWS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  private static final long FOLLOWS_NANOS = TimeUnit.MILLISECONDS.toNanos(FOLLOWS_MILLIS);
+  /** A look after so long a pause is a whole one. */
+  private static final long WHOLE_MILLIS = 100;
 
   /** For so long after a commit of the application, the next one is expected. */
   private static final long WRITER_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -40,7 +42,13 @@ public final class CommitWatch implements AutoCloseable {
   /** Between two looks while only the applier writes. */
   private static final long RECEIVER_PAUSE_MILLIS = 10;
 
-  private static final long FOLLOWS_APPLIER_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long STANDBY_PAUSE_MILLIS = 50;
+
+  /** After so many such pauses without a commit, the applier is taken to rest. */
+  private static final int APPLIER_PAUSES = 10;
+
+  /** Commits that follow each other within this time are polled for. */
+  private static final long DENSE_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
   private final Path directory;
   private final Set<Path> names;
@@ -51,6 +59,8 @@ public final class CommitWatch implements AutoCloseable {
 
   // Confined to that thread.
   private long lastOther = System.nanoTime() - WRITER_NANOS;
+  private long lastCommit = lastOther;
+  private @Nullable WatchKey subscription;
   private long lastWhole = System.nanoTime();
 
   private CommitWatch(
@@ -73,6 +83,8 @@ public final class CommitWatch implements AutoCloseable {
     NONE,
     /** Only the applier, and there is nothing to capture. */
     OWN,
+    /** The same in a cluster with a single writer, which is therefore another node. */
+    OF_PRIMARY,
     OTHER
   }
 
@@ -118,8 +130,7 @@ public final class CommitWatch implements AutoCloseable {
   private void run() {
     try {
       while (true) {
-        awaitWrite();
-        follow();
+        follow(awaitWrite());
       }
     } catch (ClosedWatchServiceException e) {
       return;
@@ -128,21 +139,41 @@ public final class CommitWatch implements AutoCloseable {
     }
   }
 
-  private void awaitWrite() throws InterruptedException {
+  /** Returns what it has found by itself, or {@code NONE} after an event. */
+  private Commit awaitWrite() throws InterruptedException {
     try {
-      WatchKey registered = register();
-      boolean written = look(false) == Commit.OTHER; // somebody may have committed just before
-      long pause = FOLLOWS_MILLIS; // what was done to the file itself may be clear only later
-      while (!written) {
-        pause = Math.min(2 * pause, poll.toMillis());
-        WatchKey key = service.poll(pause, TimeUnit.MILLISECONDS);
-        written = key == null ? look(true) == Commit.OTHER : concerns(key);
+      WatchKey earlier = service.poll();
+      if (earlier != null) {
+        var unused = concerns(earlier); // the looks below cover its events
       }
-      registered.cancel();
+      if (subscription == null || !subscription.isValid()) {
+        subscription = register();
+      }
+      // A commit may be under way, and what was done to the file itself may be clear only later.
+      for (long pause = 2 * PAUSE_MILLIS; ; pause = Math.min(3 * pause, poll.toMillis())) {
+        if (awaitEvent(pause)) {
+          return Commit.NONE;
+        } else if (look(pause >= Math.min(WHOLE_MILLIS, poll.toMillis())) == Commit.OTHER) {
+          return Commit.OTHER;
+        }
+      }
     } catch (IOException e) {
       log.atWarn().setCause(e).log("file system events not available: commits are noticed later");
       Thread.sleep(poll.toMillis());
+      return Commit.NONE;
     }
+  }
+
+  /** Events of other files do not prolong the wait. */
+  private boolean awaitEvent(long millis) throws InterruptedException {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+      WatchKey key = service.poll(left, TimeUnit.NANOSECONDS);
+      if (key != null && concerns(key)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean concerns(WatchKey key) {
@@ -159,25 +190,35 @@ public final class CommitWatch implements AutoCloseable {
    * A commit is visible only after the write-ahead log is written: with synchronous=FULL the
    * application syncs the file in between.
    */
-  private void follow() throws InterruptedException {
+  private void follow(Commit first) throws InterruptedException {
     long now = System.nanoTime();
-    long oftenUntil = now + FOLLOWS_NANOS;
-    long until = oftenUntil;
-    while (now - until < 0) {
+    long until = now + FOLLOWS_NANOS;
+    long pause = PAUSE_MILLIS;
+    for (int looks = 0; now - until < 0; looks++) {
       boolean due = now - lastWhole >= poll.toNanos();
       lastWhole = due ? now : lastWhole;
       Commit found = look(due);
+      found = looks == 0 && first == Commit.OTHER ? first : found;
       if (found == Commit.OTHER && !due) {
         lastOther = now;
       }
-      if (found == Commit.OTHER || (found == Commit.OWN && now - lastOther < WRITER_NANOS)) {
-        oftenUntil = now + FOLLOWS_NANOS;
-        until = oftenUntil;
-      } else if (found == Commit.OWN) {
-        oftenUntil = now;
-        until = now + FOLLOWS_APPLIER_NANOS;
+      if (found == Commit.OTHER || (found != Commit.NONE && now - lastOther < WRITER_NANOS)) {
+        boolean dense = now - lastCommit < DENSE_NANOS;
+        lastCommit = now;
+        if (!dense) {
+          return;
+        }
+        pause = PAUSE_MILLIS;
+        until = now + 2 * DENSE_NANOS;
+      } else if (found != Commit.NONE) {
+        pause = found == Commit.OWN ? RECEIVER_PAUSE_MILLIS : STANDBY_PAUSE_MILLIS;
+        until = now + TimeUnit.MILLISECONDS.toNanos(APPLIER_PAUSES * pause);
       }
-      Thread.sleep(now - oftenUntil < 0 ? PAUSE_MILLIS : RECEIVER_PAUSE_MILLIS);
+      if (subscription != null && (looks > 0 || pause > PAUSE_MILLIS)) {
+        subscription.cancel();
+        subscription = null;
+      }
+      Thread.sleep(pause);
       now = System.nanoTime();
     }
   }

@@ -142,7 +142,8 @@ public final class FileWatch implements AutoCloseable {
         task.run();
       }
       boolean applied = commits.takeOwnCommit();
-      return committed ? Commit.OTHER : applied ? Commit.OWN : Commit.NONE;
+      Commit own = known.state().writers().hasOneWriter() ? Commit.OF_PRIMARY : Commit.OWN;
+      return committed ? Commit.OTHER : applied ? own : Commit.NONE;
     };
   }
 
