@@ -65,6 +65,9 @@ final class Replication implements AutoCloseable {
   /** Whether the commit watch has reported anything since the keys were last checked. */
   private final AtomicBoolean keysUsed = new AtomicBoolean(true);
 
+  /** The same since the origin's last step. */
+  private final AtomicBoolean written = new AtomicBoolean(true);
+
   // Confined to the applier's thread.
   private @Nullable ReplicaState shownToOrigin;
   private long term = -1;
@@ -156,7 +159,7 @@ final class Replication implements AutoCloseable {
   /** The application uses up its keys also while nothing is ordered, and the applier rests. */
   private void committed() {
     keysUsed.set(true);
-    originLoop.wake();
+    wakeOrigin();
     applierLoop.wakeUnlessWithin(KEYS_UNWATCHED);
   }
 
@@ -169,12 +172,13 @@ final class Replication implements AutoCloseable {
   }
 
   void wakeOrigin() {
+    written.set(true);
     originLoop.wake();
   }
 
   private long send() {
     long now = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-    long wakeAt = guard.told(() -> origin.step(now));
+    long wakeAt = guard.told(() -> origin.step(now, written.getAndSet(false)));
     if (origin.withholds() && !applier.fencing().isDue()) {
       applier.fencing().suspect();
       applierLoop.wake();
@@ -197,7 +201,7 @@ final class Replication implements AutoCloseable {
       rhythm.awaitTurn(); // they may write, too
     }
     if (installNext()) {
-      originLoop.wake();
+      wakeOrigin();
       decided();
       return 0;
     }
@@ -269,6 +273,7 @@ final class Replication implements AutoCloseable {
     if (number != term || due != rollingBack) {
       term = number;
       rollingBack = due;
+      wakeOrigin();
       parts.waiters().changed();
       watchers.term().run();
       parts.doubt().wakeRecovery();

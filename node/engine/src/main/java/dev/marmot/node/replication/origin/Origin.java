@@ -81,6 +81,10 @@ public final class Origin {
   private boolean withholds;
   private boolean continuing;
   private boolean sentSchemaChange;
+
+  /** Whether the last look at the file has left nothing to capture. */
+  private boolean drained;
+
   private long gatherUntil = Long.MIN_VALUE;
   private long formatDeadline = Long.MAX_VALUE;
   private final AtomicLong splits = new AtomicLong();
@@ -137,6 +141,7 @@ public final class Origin {
     epoch = opened;
     number = 0;
     capturedSeq = 0;
+    drained = false;
     continuing = false;
     newest = LogRow.NONE;
     flight.land(f -> true);
@@ -152,6 +157,15 @@ public final class Origin {
    * @return when to step again at the latest, on the same clock
    */
   public long step(long now) {
+    return step(now, true);
+  }
+
+  /**
+   * The same; if the file is not {@code written} since the last step, only what was left there is
+   * captured.
+   */
+  public long step(long now, boolean written) {
+    drained &= !written;
     proposals.handle(now);
     withholds = false;
     ReplicaState state = decided.get();
@@ -234,7 +248,7 @@ public final class Origin {
       number++;
       return true;
     }
-    if (now < gatherUntil) {
+    if (now < gatherUntil || drained) {
       return false;
     }
     store.captureSchemaChange();
@@ -242,6 +256,7 @@ public final class Origin {
     large.look(newestSeq, now);
     long waiting = newestSeq - from;
     if (waiting <= 0) {
+      drained = true;
       flight.endParts();
       return false;
     }
@@ -270,6 +285,7 @@ public final class Origin {
       return false;
     }
     send(unknown ? captured.get().withoutKeyBlocks() : captured.get(), standby, state, now);
+    drained = capturedSeq >= newestSeq && captured.get().complete() && !sentSchemaChange;
     return true;
   }
 
@@ -391,6 +407,7 @@ public final class Origin {
     }
     List<CompletableFuture<Long>> asked = new ArrayList<>();
     asking.drainTo(asked);
+    drained = false;
     try {
       store.captureSchemaChange(); // a barrier must count what a migration has committed
       long newest = store.newestSeq();

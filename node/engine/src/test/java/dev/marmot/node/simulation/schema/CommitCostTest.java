@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.db.StatementCount;
 import java.nio.file.Files;
@@ -92,13 +93,35 @@ final class CommitCostTest {
 
   @Test
   void insert_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(44, 0, 67));
+    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(42, 0, 67));
   }
 
   @Test
   void update_runsAFixedNumberOfStatements() throws SQLException {
     assertThat(replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)"))
-        .isEqualTo(new Statements(43, 0, 63));
+        .isEqualTo(new Statements(41, 0, 63));
+  }
+
+  @Test
+  void step_withoutACommit_runsNoStatement() throws SQLException {
+    Origin origin = nodes.get(0).origin();
+    assertThat(statements(() -> origin.step(now += 10, false))).isZero();
+  }
+
+  @Test
+  void commit_behindAFullWindow_isCapturedWithoutAnotherNotice() throws SQLException {
+    Origin origin = nodes.get(0).origin();
+    for (int n = 1; n <= COMMITS; n++) {
+      application.run("INSERT INTO t(n) VALUES(" + n + ")");
+      origin.step(now += 10, true);
+    }
+    assertThat(origin.progress().inFlight()).isLessThan(COMMITS);
+    logs.commitAll(random);
+    nodes.forEach(MigratingNode::catchUp);
+
+    origin.step(now += 10, false);
+
+    assertThat(origin.progress().inFlight()).isPositive();
   }
 
   @Test

@@ -359,6 +359,10 @@ final class MigratingNode implements AutoCloseable {
         });
   }
 
+  Origin origin() {
+    return life().origin();
+  }
+
   /** Looks for a schema change once, without waiting for the end of a migration. */
   void look() {
     var unused = life().store().schema().settled();
