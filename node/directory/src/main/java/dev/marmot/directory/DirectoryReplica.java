@@ -382,7 +382,13 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
 
   @Override
   public void committed(LogId log, LogPosition position, ByteString entry) {
-    wake.run();
+    // A standby steps ten times a second anyway, and small cuts then share its transaction.
+    if (primary.isPresent()
+        || !awaited.isEmpty()
+        || !log.isOrderLog()
+        || !Pieces.isSmallCut(entry)) {
+      wake.run();
+    }
   }
 
   @Override

@@ -22,6 +22,7 @@ import java.util.Optional;
 final class Pieces {
   private static final int MOST_BYTES = 1 << 20;
   private static final int CACHED = 64;
+  private static final int SMALL_BYTES = 8 << 10;
 
   private final OrderedLogs logs;
   private final Map<Manifest.Source, Map<ByteString, ByteString>> cache = new LinkedHashMap<>();
@@ -59,6 +60,15 @@ final class Pieces {
       throw new IOException("the order log has an entry of a newer version; upgrade this node");
     }
     return parsed.getItemsList().stream().findFirst().orElse(OrderItem.getDefaultInstance());
+  }
+
+  /** Whether an entry of the order log is a cut of a few blocks. */
+  static boolean isSmallCut(ByteString entry) {
+    try {
+      return entry.size() <= SMALL_BYTES && !itemOf(entry).getCut().getInlinePiece().isEmpty();
+    } catch (IOException e) {
+      return false; // its reader reports that
+    }
   }
 
   /** Where the pieces of a cut at this position are, in their order. */
