@@ -1,6 +1,8 @@
 package dev.marmot.sqlite;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The columns of a row image, as its origin named them. Immutable; shared by the images of a table.
@@ -20,6 +22,26 @@ public record TableShape(
   /** The shape of a table that always had its name, as its columns had theirs. */
   public TableShape(String table, boolean rowidKey, List<String> keyColumns, List<String> columns) {
     this(table, rowidKey, keyColumns, columns, Ids.OF_NAMES);
+  }
+
+  /**
+   * Rows mostly share one instance. Without the optimising compiler, a record's own method is slow
+   * even then.
+   */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return this == other
+        || (other instanceof TableShape that
+            && table.equals(that.table)
+            && rowidKey == that.rowidKey
+            && keyColumns.equals(that.keyColumns)
+            && columns.equals(that.columns)
+            && Objects.equals(ids, that.ids));
+  }
+
+  @Override
+  public int hashCode() {
+    return table.hashCode() + columns.size();
   }
 
   /**

@@ -23,7 +23,6 @@ import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.ImageFit;
-import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.schema.Sql;
@@ -343,9 +342,7 @@ public final class SqliteTransaction implements ApplyTransaction {
 
   @Override
   public boolean hasUnsent() {
-    return open.get(
-        "read the change log",
-        () -> side.pending().any() || SchemaMemory.hasPending(side.connection()));
+    return open.get("read the change log", side::hasUnsent);
   }
 
   @Override

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.table.TableSet;
@@ -50,6 +51,7 @@ public final class WriteSide implements AutoCloseable {
   private final TriggerSuspension triggers;
   private final Query newestSeq;
   private final Query trimLog;
+  private final Query pendingSchema;
 
   private final SetBackCheck setBack;
   private final FittedImages images;
@@ -112,6 +114,7 @@ public final class WriteSide implements AutoCloseable {
             connection,
             "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2"
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
+    this.pendingSchema = new Query(connection, SchemaMemory.ANY_PENDING);
     this.setBack = new SetBackCheck(connection, memory);
     this.settings = new SettingsState(connection, memory);
     this.keys =
@@ -220,6 +223,10 @@ public final class WriteSide implements AutoCloseable {
 
   public PendingKeys pending() {
     return pending;
+  }
+
+  boolean hasUnsent() throws SQLException {
+    return pending.any() || pendingSchema.number(0) != 0;
   }
 
   public PendingResends resends() {

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 /** Reads the change log through one connection. Confined to the thread of that connection. */
 public final class ChangeLog implements AutoCloseable {
   private final Query tail;
+  private final Query within;
   private final Query one;
   private final Query heldBack;
   private final Query cause;
@@ -35,6 +36,10 @@ public final class ChangeLog implements AutoCloseable {
       throws SQLException {
     this.possible = new PossibleDeletes(connection, schema);
     this.tail = new Query(connection, select + ">?1 ORDER BY seq");
+    this.within =
+        new Query(
+            connection,
+            select + ">?1 AND (k0 BETWEEN ?2 AND ?3 OR typeof(k0)<>'integer') ORDER BY seq");
     this.one = new Query(connection, select + "=?1");
     this.heldBack =
         new Query(
@@ -236,7 +241,16 @@ public final class ChangeLog implements AutoCloseable {
     tail.bind(1, after).whileTrue(row -> visitor.visit(row.number(0), table(row), row));
   }
 
-  /** The same for a visitor that asks how each row came about. */
+  /** The same without the keys that begin with an integer outside a range. */
+  public void tailWithin(long after, long least, long most, Visitor visitor) throws SQLException {
+    within
+        .bind(1, after)
+        .bind(2, least)
+        .bind(3, most)
+        .whileTrue(row -> visitor.visit(row.number(0), table(row), row));
+  }
+
+  /** Like {@link #tail}, for a visitor that asks how each row came about. */
   public void tailWithCauses(long after, CauseVisitor visitor) throws SQLException {
     tail.bind(1, after)
         .whileTrue(
@@ -379,6 +393,7 @@ public final class ChangeLog implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     tail.close();
+    within.close();
     possible.close();
     one.close();
     heldBack.close();

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.db.Query;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.OptionalLong;
 
@@ -93,8 +94,19 @@ final class LogTail {
   private boolean isWrittenAgain(long end) throws SQLException {
     boolean[] found = {false};
     ChangeLog log = tracker.changeLog();
-    log.tail(
+    LongSummaryStatistics range = new LongSummaryStatistics();
+    for (Changed one : changed.values()) {
+      if (one.key().get(0) instanceof SqliteValue.Int integer) {
+        range.accept(integer.value());
+      } else {
+        range.accept(Long.MIN_VALUE); // 1.0 is the same key as 1
+        range.accept(Long.MAX_VALUE);
+      }
+    }
+    log.tailWithin(
         newest,
+        range.getMin(),
+        range.getMax(),
         (seq, id, row) -> {
           CaptureTable table = tracker.tables().withId(id);
           List<SqliteValue> key = table == null ? List.of() : log.key(row, table.keyArity());

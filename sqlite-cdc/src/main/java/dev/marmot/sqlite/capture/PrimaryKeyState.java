@@ -30,6 +30,9 @@ final class PrimaryKeyState {
   /** Newest row of the change log that a complete change set has covered. */
   private long covered;
 
+  /** Whether a change set has said that all rowids are sent. The file learns it much later. */
+  private boolean announced;
+
   /**
    * @param alone whether this node is the single writer, and all nodes take its keys
    */
@@ -52,6 +55,7 @@ final class PrimaryKeyState {
       sequences.forget();
     } else if (resend == null) {
       resend = new RowidResend(connection);
+      announced = false;
     }
     return resend != null;
   }
@@ -119,14 +123,18 @@ final class PrimaryKeyState {
     if (afterSeq < covered) {
       sequences.forget(); // a change set was given up
       covered = afterSeq;
+      announced = false;
     }
     sequences.forget(rows);
     covered = complete ? maxSeq : covered;
-    return resend == null || !complete
-        ? KeyState.getDefaultInstance()
-        : KeyState.newBuilder()
-            .putAllSequences(sequences.send(schema()))
-            .setRowidsSent(!resend.isDue(schema()) && resend.isNews())
-            .build();
+    if (resend == null || !complete) {
+      return KeyState.getDefaultInstance();
+    }
+    boolean news = !announced && !resend.isDue(schema()) && resend.isNews();
+    announced |= news;
+    return KeyState.newBuilder()
+        .putAllSequences(sequences.send(schema()))
+        .setRowidsSent(news)
+        .build();
   }
 }

@@ -17,6 +17,10 @@ import java.util.Optional;
 
 /** What is known of a file's schema, in the file itself. Pure functions of a connection. */
 public final class SchemaMemory {
+  /** The statement of {@link #hasPending}. */
+  public static final String ANY_PENDING =
+      "SELECT EXISTS(SELECT 1 FROM main.__marmot_schema_change)";
+
   private SchemaMemory() {}
 
   /** Empty when nobody has looked at the schema yet. */
@@ -52,8 +56,7 @@ public final class SchemaMemory {
 
   /** Whether the file has schema changes that are not in the order log yet. */
   public static boolean hasPending(Connection connection) throws SQLException {
-    return Statements.number(connection, "SELECT EXISTS(SELECT 1 FROM main.__marmot_schema_change)")
-        != 0;
+    return Statements.number(connection, ANY_PENDING) != 0;
   }
 
   /** Replaces what was known. In a transaction. */
