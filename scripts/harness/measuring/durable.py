@@ -180,8 +180,9 @@ def _directory(stack: contextlib.ExitStack, home: str) -> Site:
     nodes[0].data.mkdir()
     nodes[0].create(SCHEMA)
     database = str(shutil.move(nodes[0].db, nodes[0].data))
-    stack.enter_context(_application(application, database))
     stack.enter_context(Cluster(nodes)).start()
+    wait(lambda: "application started" in nodes[0].said(), "--exec, which needs the port to be free")
+    stack.enter_context(_application(application, database))
     return Site(application, public, database, nodes)
 
 

@@ -4,13 +4,14 @@ import os
 import sys
 
 from .. import command
-from . import (answers, busy, directory, disk, distance, durable, feed, join, large, merging, modes, pause, pure,
-               restore, scale, schema, search, speed, sweeps, tables, unchanged)
+from . import (answers, busy, directory, disk, distance, durable, feed, join, large, manual, merging, modes, pause,
+               pure, restore, scale, schema, search, speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
-                "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory}
+                "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory,
+                "manual": manual}
 
 
 def measurement(name):
@@ -32,6 +33,7 @@ def chosen(words):
     made = command.parser("measure", """\
 Measures clusters on this machine and prints the figures with their targets.
 
+  manual all figures of docs/reference/performance.md, with fixed options (Linux; as root; needs PostgreSQL)
   speed  starts, latency of one-row commits, throughput of a bulk load (the default)
   modes  latency, throughput, CPU time and memory, with default options and with one primary (Linux)
   durable writes and reads of a small web application behind the proxy (Linux)

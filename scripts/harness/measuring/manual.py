@@ -1,0 +1,24 @@
+"""All figures of docs/reference/performance.md."""
+import argparse
+import os
+import subprocess
+
+from ..node import SCRIPTS
+
+COMMANDS = (
+    "measure modes --postgres --rounds 3 --rows 50000",
+    "marmot bench hooks large failover",
+    "measure busy --transactions 300",
+    "measure pause",
+    "measure durable --data-dir --postgres --rounds 5",
+    "measure directory",
+    "measure join",
+)
+
+
+def run(_home: str, _options: argparse.Namespace) -> None:
+    """Each command has a process and a temporary directory of its own, since one of them leaves the host's network."""
+    for line in COMMANDS:
+        print(f"=== scripts/{line}", flush=True)
+        program, *words = line.split()
+        subprocess.run([os.path.join(SCRIPTS, program), *words], check=True)
