@@ -114,6 +114,20 @@ def work_on(primary: Server, chance: random.Random) -> dict[str, str]:
     return listing(primary.data)
 
 
+def growth(home: Path, chance: random.Random) -> None:
+    """The only server needs the second one's vote for its lease, as soon as that is a member."""
+    one, two = nodes = [Server(number, home) for number in (1, 2)]
+    introduce([one], "--primary-lease=12s")
+    two.options = [f"--join={one.address}", "--primary-lease=12s"]
+    with Cluster(nodes):
+        Cluster([one]).start(LIMIT)
+        files = work_on(primary_of([one]), chance)
+        two.start()
+        expect_equal("a second server joins", nodes, files)
+        time.sleep(12)  # the grants from before the join expire
+        command.expect("the primary has paused", str("no longer serving" in one.said()), "False")
+
+
 def membership(home: Path, chance: random.Random) -> None:
     """Begins with one server's files, and goes through each change of the members."""
     one, two, witness, four = nodes = [Server(number, home) for number in range(1, 5)]
@@ -356,7 +370,7 @@ def large_files(home: Path, chance: random.Random) -> None:
 
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
     "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
-    "backups": backups, "many-files": many_files, "large-files": large_files}
+    "backups": backups, "many-files": many_files, "large-files": large_files, "growth": growth}
 
 
 def main() -> None:

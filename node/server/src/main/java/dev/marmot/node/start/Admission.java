@@ -36,6 +36,7 @@ public final class Admission implements AutoCloseable {
   private final Thread thread;
   private final boolean replace;
   private final boolean nonVoting;
+  private final Duration lease;
   private JoinReply answer = JoinReply.getDefaultInstance();
   private volatile String waitsFor = "is not a member of the cluster yet";
 
@@ -47,6 +48,7 @@ public final class Admission implements AutoCloseable {
     this.replace = config.raft().replace();
     this.nonVoting = config.availability().membership().nonVoting();
     this.self = config.member();
+    this.lease = config.availability().election().lease();
     this.failed = failed;
     this.thread = new Thread(this::run, self.id() + "-admission");
     this.thread.setDaemon(true);
@@ -66,6 +68,9 @@ public final class Admission implements AutoCloseable {
             .setSupportedFormat(ClusterFormat.SUPPORTED)
             .build();
     try {
+      // For one lease after its start this node grants none. A primary that needs its vote from
+      // now on can bridge half of that.
+      Thread.sleep(nonVoting ? 0 : lease.toMillis() / 2);
       while (!asked(request)) {
         Thread.sleep(PAUSE_MILLIS); // nobody tells when a member can answer
       }
