@@ -39,7 +39,7 @@ function options(width, nodes, units) {
     axes: [{ ...axis, space: 75, size: 30, values: clock },
       { ...axis, values: (u, ticks) => labels(ticks, units), size: (u, texts) => Math.max(widest(texts) + 10, halfLabel) }],
     scales: { x: { range: (u) => period(u.data[0]) },
-      y: { range: (u, low, high) => [0, Math.max(high || 0, 1) * 1.1] } },
+      y: { range: (u, low, high) => [0, Math.max(high || 0, units === BYTES ? 100 : 1) * 1.1] } },
     series: [{}, ...nodes.map((node, i) => ({ label: name(node), stroke: COLOURS[i % COLOURS.length], width: 2, points: { show: false } }))],
   };
 }
