@@ -70,7 +70,9 @@ public final class Admission implements AutoCloseable {
     try {
       // For one lease after its start this node grants none. A primary that needs its vote from
       // now on can bridge half of that.
-      Thread.sleep(nonVoting ? 0 : lease.toMillis() / 2);
+      if (!nonVoting && !raft.name(self.id()).equals(Optional.of(raft.name()))) {
+        Thread.sleep(lease.toMillis() / 2);
+      }
       while (!asked(request)) {
         Thread.sleep(PAUSE_MILLIS); // nobody tells when a member can answer
       }
