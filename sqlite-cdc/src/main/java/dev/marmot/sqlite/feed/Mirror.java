@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * thread; others use a {@link MirrorReader}.
  */
 public final class Mirror implements FeedStore, AutoCloseable {
-  private static final int CACHE_KIB = 16 << 10;
+
   private static final long WAL_BYTES = 16 << 20;
 
   private final OrderedCopy copy;
@@ -78,7 +78,6 @@ public final class Mirror implements FeedStore, AutoCloseable {
     this.former = new FormerRows(connection);
     former.forEachUnknown(copy.store().unknown()::add);
     this.cutter = new PieceCutter(-1, 0, 0, this::spool);
-    Statements.execute(connection, "PRAGMA main.cache_size=-" + CACHE_KIB);
     Statements.execute(connection, "PRAGMA main.synchronous=FULL");
     keepFormerRows(true);
   }
@@ -236,6 +235,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
   @Override
   public void end() {
     try {
+      former.flush();
       boolean waited = joined.since().isPresent();
       joined.end(cutter.position(), cutter.millis());
       if (joined.since().isPresent()) {
@@ -264,6 +264,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
               "keep the former rows",
               () -> {
                 keepConverted(changes);
+                former.flush();
                 return true;
               });
     }
@@ -302,6 +303,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
         for (RowImage row : applied.rows().all()) {
           replacing(row, true);
         }
+        former.flush();
       } catch (SQLException e) {
         throw SqliteReplicationException.cannot("keep the former rows", e);
       }

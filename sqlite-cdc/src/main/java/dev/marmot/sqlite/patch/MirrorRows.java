@@ -39,7 +39,7 @@ public final class MirrorRows implements AutoCloseable {
   private final Query end;
   private final Query schemaVersion;
   private final Query newestPosition;
-  private final FormerRows former;
+  private final FormerRowReader former;
   private final HeldRows rejected;
   private final Map<Long, MirrorTable> tables = new HashMap<>();
   private FileSchema schema = FileSchema.EMPTY;
@@ -63,10 +63,10 @@ public final class MirrorRows implements AutoCloseable {
     this.connection = connection;
     this.options = options;
     begin = new Query(connection, "BEGIN");
-    end = new Query(connection, "ROLLBACK");
+    end = new Query(connection, "COMMIT"); // keeps the index of the former rows
     schemaVersion = new Query(connection, "PRAGMA main.schema_version");
     newestPosition = new Query(connection, "SELECT position FROM __marmot_state");
-    former = new FormerRows(connection);
+    former = new FormerRowReader(connection);
     rejected = new HeldRows(connection, options.clock());
   }
 
@@ -85,7 +85,7 @@ public final class MirrorRows implements AutoCloseable {
     if (!reading) {
       begin.update();
       reading = true;
-      oldest = former.floor();
+      oldest = former.begin();
       newest = newestPosition.number(-1);
       rejected.look();
       if (schemaVersion.number(0) != cookie) {
@@ -133,7 +133,7 @@ public final class MirrorRows implements AutoCloseable {
     if (!covers(position)) {
       return null;
     }
-    FormerRows.Replaced replaced = former.at(key.keyHash(), position);
+    FormerRowReader.Replaced replaced = former.at(key.keyHash(), position);
     if (replaced != null) {
       return replaced.image();
     }

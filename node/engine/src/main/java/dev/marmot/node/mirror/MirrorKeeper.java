@@ -443,6 +443,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       open.mirror.forgetUpTo(durable);
       open.forgotten = Math.min(durable, open.position);
     }
+    // It shares the memory for a large transaction with the file, whose turn comes next.
+    open.mirror.replica().outlook().releaseMemory();
     SpoolSpan span = open.span;
     if (span != null) {
       // On a disk that is nearly full, the spool only uses its pages again.
