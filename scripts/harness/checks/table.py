@@ -83,7 +83,7 @@ CHECKS = (
           "scripts/torture", [*CLUSTER, IP],
           # Twelve programs share the processors, so the time of a recovery measures the machine. Campaigns judge it.
           [Run(CI, 55, "--short --minutes 0.2 --seed 3 --rate 10 --recovery 120"),
-           Run(CI, 50, "--mixed --short --minutes 0 --seed 1"),
+           Run(CI, 50, "--mixed --short --minutes 0 --seed 1 --recovery 120"),
            Run(CAMPAIGNS, 660, "--mixed --postgres --minutes 10"),
            Run(CAMPAIGNS, 600, f"--short --minutes 0 --seed 1 --plant {PLANTED_BUGS}"),
            Run(CAMPAIGNS, 330, "--writers primary --minutes 4"),

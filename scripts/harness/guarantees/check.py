@@ -22,6 +22,7 @@ from .losses import Losses
 from .operations import Operations, post
 from .options import parse, parser
 from .planted import environment as without_rule
+from .recoveries import Recoveries
 from .serial import run as serial
 from .site import Site
 
@@ -83,7 +84,8 @@ class Run:
             f"--sink=log file:{home}/events rotate-size=16MiB", f"--max-log-entries={(10_000, 300)[chosen.seed % 2]}"]))
         self.cluster = site.enter_context(LoadedCluster(home, site.nodes, chosen.seed, chosen.rate))
         self.faults = Faults(self.cluster, self.random, chosen.short)
-        self.health = Health(self.cluster)
+        self.recoveries = Recoveries(chosen.recovery)
+        self.health = Health(self.cluster, self.recoveries)
         self.kinds = self._kinds(site)
         self.passed = []
         self.anomalies = []
@@ -138,7 +140,6 @@ class Run:
                 break
         if not took:
             self.health.recover(kind)
-        self.anomalies += self.health.slower_than(self.chosen.recovery)
         cluster.finish(cluster.writers + cluster.blogs, "stop-writing")
         for node in cluster.nodes:
             called = time.monotonic()
@@ -245,8 +246,7 @@ class Run:
 
     def report(self):
         """Prints what happened, and writes the pages."""
-        report.conclude(self, self.tables | {"At most": self.health.most},
-                        {"Until all replicate again": report.histogram(self.health.recoveries)})
+        report.conclude(self, self.tables | {"At most": self.health.most})
 
 
 def conflict(entry):
@@ -272,7 +272,7 @@ def torture(chosen, home, planted=None):
             except (RuntimeError, OSError, sqlite3.Error, subprocess.TimeoutExpired) as e:
                 run.anomalies.append(Anomaly("failed" if isinstance(e, ProgramEnded) else "stuck", str(e)))
                 kill_together(run.applications())
-        run.anomalies += run.last_anomalies()
+        run.anomalies += run.last_anomalies() + run.recoveries.slow
     return run
 
 

@@ -4,7 +4,6 @@ import contextlib
 import os
 import pathlib
 import re
-import time
 
 from ..cluster import Cluster
 from ..program import failures
@@ -25,10 +24,8 @@ def failures_and_errors(cluster: Cluster) -> list[Anomaly]:
 class Health:
     """Confined to the main thread."""
 
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.recoveries = []  # kind of the fault, and seconds
-        self.steps = []  # of each recovery
+    def __init__(self, cluster, recoveries):
+        self.cluster, self.recoveries = cluster, recoveries
         self.most = dict.fromkeys(BOUNDS, 0)
         self.excuses = collections.defaultdict(list)
 
@@ -43,9 +40,7 @@ class Health:
 
     def recover(self, kind, since=None):
         """Returns the seconds from then, or now, until all replicate; a start of Java is among them."""
-        begin = since or time.monotonic()
-        self.steps.append(self.cluster.await_replicating())
-        self.recoveries.append((kind, time.monotonic() - begin))
+        took = self.recoveries.measure(kind, self.cluster.await_replicating, since)
         for node in self.cluster.nodes:
             own = next(member for member in node.status()["members"] if member["node"] == node.number)
             with contextlib.closing(node.connect()) as db:
@@ -53,12 +48,7 @@ class Health:
                          own["summary"]["raftBytes"] >> 20,
                          db.execute("SELECT count(*) FROM __marmot_change_log").fetchone()[0])
             self.most = {what: max(most, round(size)) for (what, most), size in zip(self.most.items(), sizes)}
-        return self.recoveries[-1][1]
-
-    def slower_than(self, limit: float) -> list[Anomaly]:
-        """The recoveries that took more seconds."""
-        return [Anomaly("slow", f"all replicated only {took:.1f} s after a fault: {kind}; {steps}")
-                for (kind, took), steps in zip(self.recoveries, self.steps) if took > limit]
+        return took
 
     def anomalies(self):
         """Of the whole run."""

@@ -1,6 +1,7 @@
 """The simulator's workloads and oracle on real nodes with default options (docs/internals/simulation.md)."""
 import argparse
 import contextlib
+import functools
 import os
 import random
 import re
@@ -21,6 +22,7 @@ from .faults import Faults
 from .health import failures_and_errors
 from .history import Anomaly
 from .planted import NODE
+from .recoveries import Recoveries
 from .site import Site
 
 GROUPS = ("processes", "network", "clocks")
@@ -79,6 +81,12 @@ class MixedCluster(Cluster):
         """Returns when all nodes are ready."""
         self.await_ready(limit=LIMIT)
 
+    def await_barriers(self) -> None:
+        """Returns when every node has what was committed anywhere until now."""
+        self.await_replicating()
+        for node in self.nodes:
+            wait(functools.partial(node.barrier, 20), f"a barrier on {node.name}", LIMIT)
+
     def is_idle(self) -> bool:
         """Whether a round of barriers has found nothing to do, and no table awaits a comparison."""
         before = [progress(node) for node in self.nodes]
@@ -123,6 +131,7 @@ class MixedRun:
         groups = {"processes": processes, "network": surroundings.of_network(faults, site.switch),
                   "clocks": surroundings.of_clocks(faults)}
         self.kinds = {kind: act for group in chosen.faults for kind, act in groups[group].items()}
+        self.recoveries = Recoveries(chosen.recovery)
         self.anomalies: list[Anomaly] = []
         self.counts: Counter[str] = Counter()
 
@@ -144,7 +153,7 @@ class MixedRun:
         wait(cluster.is_idle, "an idle cluster", LIMIT)
         self.consumers = [StrictConsumer(server.db, cluster.nodes) for server in self.servers]
         self.follow_feed()
-        rounds = {kind: lambda act=act: self.round(act) for kind, act in self.kinds.items()}
+        rounds = {kind: functools.partial(self.round, kind) for kind in self.kinds}
         for _ in self.faults.play(rounds, time.monotonic() + self.chosen.minutes * 60):
             if not self.anomalies:
                 self.round(None)
@@ -152,7 +161,7 @@ class MixedRun:
                 break
         self.counts.update({event: int(count) for event, count in (line.split("=") for line in self.tell("counts"))})
 
-    def round(self, fault: Optional[Callable[[], Any]]) -> Any:
+    def round(self, fault: Optional[str]) -> Any:
         """Returns what the fault returns."""
         cluster = self.cluster
         before = [(node.process.pid, fallbacks(node)) for node in cluster.nodes]
@@ -166,9 +175,12 @@ class MixedRun:
             self.tell("mark")
             if cluster.nodes[0].barrier(5):
                 self.tell("confirm")
-        happened = fault() if fault else None
+        happened = self.kinds[fault]() if fault else None
+        over = time.monotonic()
         time.sleep(1)
         self.tell("pause")
+        if fault:
+            self.recoveries.measure(fault, cluster.await_barriers, over)
         cluster.await_replicating()
         wait(cluster.is_idle, "an idle cluster", LIMIT)
         for node, (process, whole) in zip(cluster.nodes, before):
@@ -208,4 +220,4 @@ class MixedRun:
 
     def report(self) -> None:
         """Prints what happened, and writes the pages."""
-        report.conclude(self, {"Run": self.counts, "Faults": self.faults.count}, {})
+        report.conclude(self, {"Run": self.counts, "Faults": self.faults.count})

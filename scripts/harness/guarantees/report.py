@@ -21,8 +21,9 @@ def histogram(recoveries):
             | {"the longest": f"{longest:.1f} s, after: {kind}"})
 
 
-def conclude(run, tables, more):
-    """Prints the tables and the verdict of a run, and writes its pages, which also have `more` tables."""
+def conclude(run, tables):
+    """Prints the tables and the verdict of a run, and writes its pages."""
+    tables = tables | run.recoveries.table()
     for title, counts in tables.items():
         print(f"{title}: " + "; ".join(f"{kind} {number}" for kind, number in counts.items()))
     told = [str(anomaly)[:2000] for anomaly in run.anomalies[:MOST_PRINTED]]
@@ -33,7 +34,7 @@ def conclude(run, tables, more):
     if run.chosen.report:
         write(run.chosen.report, f"Torture with seed {run.chosen.seed}: {verdict}", {
             "Again": {"command": shlex.join(["scripts/torture", *sys.argv[1:], f"--seed={run.chosen.seed}"])},
-            "Anomalies": dict(enumerate(told, 1)), **tables, **more, "Course": dict(enumerate(run.faults.log, 1))})
+            "Anomalies": dict(enumerate(told, 1)), **tables, "Course": dict(enumerate(run.faults.log, 1))})
     print(verdict, flush=True)
 
 

@@ -13,6 +13,7 @@ from .. import journal, report, rows, surroundings
 from ..faults import Faults
 from ..health import failures_and_errors
 from ..history import Anomaly
+from ..recoveries import Recoveries
 from ..site import Site
 from . import judge, workload
 from .cluster import PrimaryCluster
@@ -75,6 +76,7 @@ class PrimaryRun:
                   "network": surroundings.of_network(self.faults, site.switch),
                   "clocks": surroundings.of_clocks(self.faults)}
         self.kinds = {kind: act for group in chosen.faults for kind, act in groups[group].items()}
+        self.recoveries = Recoveries(chosen.recovery)
         self.anomalies: list[Anomaly] = []
         self.counts: Counter[str] = Counter()
 
@@ -93,14 +95,15 @@ class PrimaryRun:
         for process in cluster.applications:
             process.start()
         begin = time.monotonic()
-        for _ in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
+        kind = ""
+        for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
             if self.faults.random.random() < 0.7:  # else faults overlap
-                cluster.await_replicating()
+                self.recoveries.measure(kind, cluster.await_replicating)
             time.sleep(self.faults.random.uniform(0.5, 2))
             self.counts["seconds of faults"] = round(time.monotonic() - begin)
             if failures(cluster.programs()):
                 break
-        cluster.await_replicating()
+        self.recoveries.measure(kind, cluster.await_replicating)
         cluster.finish("writer", "web")
         for node in cluster.servers:
             wait(lambda one=node: one.barrier(20), f"a barrier on {node.name}", 60)
@@ -153,4 +156,4 @@ class PrimaryRun:
 
     def report(self) -> None:
         """Prints what happened, and writes the pages."""
-        report.conclude(self, {"Run": self.counts, "Faults": self._faults()}, {})
+        report.conclude(self, {"Run": self.counts, "Faults": self._faults()})
