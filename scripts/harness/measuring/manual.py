@@ -16,9 +16,10 @@ COMMANDS = (
 )
 
 
-def run(_home: str, _options: argparse.Namespace) -> None:
-    """Each command has a process and a temporary directory of its own, since one of them leaves the host's network."""
-    for line in COMMANDS:
+def run(home: str, options: argparse.Namespace) -> None:
+    """Each command has a process and a directory of its own, since one of them leaves the host's network."""
+    for number, line in enumerate(COMMANDS):
         print(f"=== scripts/{line}", flush=True)
         program, *words = line.split()
-        subprocess.run([os.path.join(SCRIPTS, program), *words], check=True)
+        kept = [f"--dir={home}/{number}"] if options.dir else []
+        subprocess.run([os.path.join(SCRIPTS, program), *words, *kept], check=True)
