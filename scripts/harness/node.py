@@ -27,12 +27,13 @@ def marmot(*arguments, typed="", **environment):
 
 
 def wait(condition, what, limit=120, pause=0.05):
-    """Returns when the condition holds."""
+    """Returns the first true result of the condition."""
     end = time.monotonic() + limit
-    while not condition():
+    while not (result := condition()):
         if time.monotonic() > end:
             raise TimeoutError(f"gave up after {limit} s waiting for {what}")
         time.sleep(pause)
+    return result
 
 
 def free_ports(count):

@@ -82,12 +82,9 @@ class Shop:
 
     def primary(self) -> Server:
         """Any server if all write."""
-        found: list[Server] = []
-
-        def serving() -> bool:
-            found.extend(one for one in self.servers if one.alive and one.api("primary").get("serving"))
-            return bool(found)
-        wait(serving, "a primary", pause=0.2)
+        found: list[Server] = wait(
+            lambda: [one for one in self.servers if one.alive and one.api("primary").get("serving")],
+            "a primary", pause=0.2)
         return found[0]
 
     def perform(self, server: Server, action: str, word: str) -> None:

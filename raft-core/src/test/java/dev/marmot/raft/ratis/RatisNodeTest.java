@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -277,11 +276,7 @@ final class RatisNodeTest {
     cluster = new TestCluster(directory, 2);
     cluster.start(1, 2, 3);
     cluster.awaitSettled();
-    NodeId other =
-        new NodeId(
-            Objects.requireNonNull(TestCluster.leaders(cluster.node(1)).get(LogId.ORDER)).value()
-                    % 3
-                + 1);
+    NodeId other = new NodeId(cluster.follower(LogId.ORDER));
 
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).preferLeader(Optional.of(other));

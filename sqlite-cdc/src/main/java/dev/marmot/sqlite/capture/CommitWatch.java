@@ -197,8 +197,7 @@ public final class CommitWatch implements AutoCloseable {
     for (int looks = 0; now - until < 0; looks++) {
       boolean due = now - lastWhole >= poll.toNanos();
       lastWhole = due ? now : lastWhole;
-      Commit found = look(due);
-      found = looks == 0 && first == Commit.OTHER ? first : found;
+      Commit found = first == Commit.OTHER && looks == 0 && !due ? first : look(due);
       if (found == Commit.OTHER && !due) {
         lastOther = now;
       }
