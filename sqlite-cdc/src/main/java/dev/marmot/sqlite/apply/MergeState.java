@@ -70,6 +70,7 @@ public final class MergeState {
   private final List<RenumberedRow> renumbered = new ArrayList<>();
   private final Map<Long, RenumberedRow> arrived = new HashMap<>();
   private long covered;
+  private long scanUpTo;
   private boolean invalidates;
   private boolean repairsAsPrimary;
 
@@ -111,8 +112,16 @@ public final class MergeState {
     invalidates = false;
     repairsAsPrimary = false;
     uncertainIn = uncertain.isEmpty() ? uncertainIn : null; // they may have been compared since
-    if (newest.isPresent() && images != null && images.isActive()) {
-      images.scan(view(), newest.getAsLong());
+    scanUpTo = newest.orElse(0);
+  }
+
+  /**
+   * Brings the key histories up to the start of this transaction. Call before it reads a pending
+   * key.
+   */
+  void scan() throws SQLException {
+    if (images != null && images.unscanned(scanUpTo) > 0) {
+      images.scan(view(), scanUpTo);
     }
   }
 

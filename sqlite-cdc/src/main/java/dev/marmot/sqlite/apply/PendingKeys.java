@@ -106,7 +106,8 @@ public final class PendingKeys implements AutoCloseable {
    *
    * @param newest what is behind this row is logged by the transaction itself
    */
-  private record Unread(ChangeLog log, TableSet<TableWriter> tables, long applied, long newest) {}
+  private record Unread(
+      ChangeLog log, TableSet<TableWriter> tables, long applied, long newest, MergeState merging) {}
 
   /**
    * Whether the tail need not be read at once: rows that are too large stay pending, whatever is
@@ -117,13 +118,15 @@ public final class PendingKeys implements AutoCloseable {
   }
 
   /** Adds the tail of the log if somebody asks for a key in this transaction. */
-  void readLater(ChangeLog log, TableSet<TableWriter> tables, long applied, long newest) {
-    unread = new Unread(log, tables, applied, newest);
+  void readLater(
+      ChangeLog log, TableSet<TableWriter> tables, long applied, long newest, MergeState merging) {
+    unread = new Unread(log, tables, applied, newest, merging);
   }
 
   private void readNow() throws SQLException {
     Unread tail = unread;
     if (tail != null) {
+      tail.merging().scan();
       readTail(tail.log(), tail.tables(), tail.applied(), tail.newest());
     }
   }

@@ -208,7 +208,15 @@ final class SqliteMerging implements MergeTarget {
 
   private <T> Optional<T> ask(long ownSeq, Question<T> question) {
     Optional<RememberedRows> rows = state.remembered(tx.appliedPosition(), ownSeq, vacated);
-    return rows.isEmpty() ? Optional.empty() : in.open().get(READ, () -> question.to(rows.get()));
+    return rows.isEmpty()
+        ? Optional.empty()
+        : in.open()
+            .get(
+                READ,
+                () -> {
+                  state.scan();
+                  return question.to(rows.get());
+                });
   }
 
   private <T> Optional<T> recall(ReplicaRow row, Question<T> question) {

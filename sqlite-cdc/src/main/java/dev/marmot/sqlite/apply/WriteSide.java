@@ -302,11 +302,11 @@ public final class WriteSide implements AutoCloseable {
     boolean later = !reads && pending.mayReadLater();
     for (int locks = 1; migration == null; locks++) {
       refresh();
-      if (!later) {
-        seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, newestSeq.number(0)));
-      }
       long logged = newestSeq.number(0);
-      merging.scanAhead(logged, PendingKeys.FEW_ROWS);
+      if (!later) {
+        seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, logged));
+        merging.scanAhead(logged, PendingKeys.FEW_ROWS);
+      }
       settled.catchUp(logged);
       Waiting.untilUnlocked(beginImmediate::update, "begin the apply transaction");
       lockedNanos = System.nanoTime();
@@ -325,11 +325,14 @@ public final class WriteSide implements AutoCloseable {
     // A schema that is not captured yet lacks the identities of renamed tables and columns.
     merging.begin(
         migration == null && tracker.isKnown() ? OptionalLong.of(newest) : OptionalLong.empty());
+    if (!later) {
+      merging.scan();
+    }
     again.begin();
     guard.begin();
     settled.settle(newest);
     if (later) {
-      pending.readLater(tracker.changeLog(), tracker.tables(), applied, newest);
+      pending.readLater(tracker.changeLog(), tracker.tables(), applied, newest, merging);
     } else {
       pending.readTail(tracker.changeLog(), tracker.tables(), applied);
     }

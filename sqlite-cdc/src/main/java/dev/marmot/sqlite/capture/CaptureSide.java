@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * Confined to the origin thread, except for what says so.
  */
 public final class CaptureSide implements AutoCloseable {
+  /** So many have the rows of one change set. */
+  private static final int SHORT_PREFIXES = 4;
+
   private final Connection connection;
   private final BookkeepingMemory memory;
   private final InstantSource clock;
@@ -268,12 +271,7 @@ public final class CaptureSide implements AutoCloseable {
   private Optional<CapturedChanges> read(long afterSeq, CaptureLimits limits, ReplicaState state)
       throws SQLException {
     setBack.run(state, newestSeq.number(0), seqFloor);
-    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys);
-    tail.read(afterSeq);
-    memory.commitEnds().forgetBefore(afterSeq);
-    if (limits.prefix() != CaptureLimits.Prefix.NEVER && !tail.fits() && mayEndEarly()) {
-      tail.endAtCommit(memory.commitEnds().newestIn(afterSeq, tail.newest()), newestSeq.number(0));
-    }
+    LogTail tail = readTail(afterSeq, limits);
     if (tail.newest() == 0) {
       return Optional.empty();
     }
@@ -326,6 +324,27 @@ public final class CaptureSide implements AutoCloseable {
     }
     CapturedChanges changes = changes(rows, afterSeq, tail.newest(), state, tail.complete(), kept);
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
+  }
+
+  /**
+   * Where tables merge, a short prefix is tried first, so that the key histories stay in memory.
+   */
+  private LogTail readTail(long afterSeq, CaptureLimits limits) throws SQLException {
+    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys);
+    memory.commitEnds().forgetBefore(afterSeq);
+    int all = limits.rows();
+    for (int most :
+        beforeImages.isActive() ? List.of(Math.max(1, all / SHORT_PREFIXES), all) : List.of(all)) {
+      tail.read(afterSeq, most);
+      if (limits.prefix() != CaptureLimits.Prefix.NEVER && !tail.fits() && mayEndEarly()) {
+        tail.endAtCommit(
+            memory.commitEnds().newestIn(afterSeq, tail.newest()), newestSeq.number(0));
+      }
+      if (tail.fits()) {
+        break;
+      }
+    }
+    return tail;
   }
 
   /** Documents, and the rows of a migration, are logged after the transactions that wrote them. */

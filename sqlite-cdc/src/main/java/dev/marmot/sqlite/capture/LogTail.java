@@ -29,8 +29,9 @@ final class LogTail {
   private final Map<RowKey, Changed> changed = new LinkedHashMap<>();
   private long keyBytes;
   private long newest;
-  private boolean fits = true;
-  private boolean complete = true;
+  private int mostKeys;
+  private boolean fits;
+  private boolean complete;
 
   /** The maps count, by table, the changes that cannot be sent. */
   LogTail(
@@ -44,8 +45,12 @@ final class LogTail {
     this.largeKeys = largeKeys;
   }
 
-  void read(long afterSeq) throws SQLException {
-    tracker.changeLog().tailWithCauses(afterSeq, this::add);
+  /** Reads until it has so many keys. A further call continues where this one has stopped. */
+  void read(long afterSeq, int keys) throws SQLException {
+    mostKeys = keys;
+    fits = true;
+    complete = true;
+    tracker.changeLog().tailWithCauses(Math.max(afterSeq, newest), this::add);
   }
 
   Map<RowKey, Changed> changed() {
@@ -81,7 +86,7 @@ final class LogTail {
     long end = commit.getAsLong();
     if (limits.prefix() == CaptureLimits.Prefix.UNTOUCHED
         && (changed.values().stream().anyMatch(key -> key.first() <= end && key.seq() > end)
-            || isWrittenAgain(end))) {
+            || mayBeWrittenAgain(end))) {
       return;
     }
     changed.values().removeIf(key -> key.seq() > end);
@@ -90,9 +95,13 @@ final class LogTail {
     complete = true;
   }
 
-  /** Whether the rest of the log names a key that was first written up to this row. */
-  private boolean isWrittenAgain(long end) throws SQLException {
+  /**
+   * Whether the rest of the log names a key that was first written up to this row, or has too many
+   * keys to compare.
+   */
+  private boolean mayBeWrittenAgain(long end) throws SQLException {
     boolean[] found = {false};
+    long[] budget = {MOST_CHANGE_SETS * mostKeys};
     ChangeLog log = tracker.changeLog();
     LongSummaryStatistics range = new LongSummaryStatistics();
     for (Changed one : changed.values()) {
@@ -114,9 +123,10 @@ final class LogTail {
             Changed before = changed.get(table.rowKey(key));
             found[0] = before != null && before.first() <= end;
           }
-          return !found[0];
+          budget[0]--;
+          return !found[0] && budget[0] >= 0;
         });
-    return found[0];
+    return found[0] || budget[0] < 0;
   }
 
   private boolean add(long seq, long id, ChangeLog.Cause cause, Query.Row row) throws SQLException {
@@ -136,7 +146,7 @@ final class LogTail {
         // A later change moves the key to the end; the first one tells whether the row is new.
         Changed before = changed.remove(rowKey);
         if (before == null
-            && (changed.size() >= limits.rows() || keyBytes > limits.bytes())
+            && (changed.size() >= mostKeys || keyBytes > limits.bytes())
             && !endsKeyChange(table, key, cause)) {
           fits = false;
           complete = false;
@@ -159,6 +169,6 @@ final class LogTail {
   /** The former key of a row follows its new one, and only together they tell that it is old. */
   private boolean endsKeyChange(CaptureTable table, List<SqliteValue> key, ChangeLog.Cause cause)
       throws SQLException {
-    return changed.size() == limits.rows() && cause.isUpdate() && table.reader().find(key) == null;
+    return changed.size() == mostKeys && cause.isUpdate() && table.reader().find(key) == null;
   }
 }

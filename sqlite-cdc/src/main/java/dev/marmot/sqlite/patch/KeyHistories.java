@@ -130,8 +130,13 @@ final class KeyHistories implements AutoCloseable {
   }
 
   private static final class Overflow {
+    /**
+     * Histories are read in about the order in which they are written, so only the index is by
+     * hash.
+     */
     private final Connection connection =
-        SpillDatabase.open("history(k INTEGER PRIMARY KEY, tbl, drops, content)");
+        SpillDatabase.open("history(k UNIQUE, tbl, drops, content)");
+
     private final Query insert;
     private final Query select;
     private final Query delete;

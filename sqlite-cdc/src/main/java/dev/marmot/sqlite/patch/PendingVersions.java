@@ -143,7 +143,7 @@ final class PendingVersions {
     }
   }
 
-  /** Reads the log up to its newest row. */
+  /** Reads the log up to this row, which ends a transaction. */
   void scan(LogView view, long newest, MergePolicy policy) throws SQLException {
     if (newest > scanned) {
       ChangeLog log = view.log();
@@ -165,7 +165,7 @@ final class PendingVersions {
               }
             }
             scanned = seq;
-            return true;
+            return seq < newest;
           });
     }
     scanned = Math.max(scanned, newest);

@@ -93,13 +93,13 @@ final class CommitCostTest {
 
   @Test
   void insert_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(42, 0, 67));
+    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(42, 0, 65));
   }
 
   @Test
   void update_runsAFixedNumberOfStatements() throws SQLException {
     assertThat(replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)"))
-        .isEqualTo(new Statements(41, 0, 63));
+        .isEqualTo(new Statements(41, 0, 61));
   }
 
   @Test
@@ -122,6 +122,19 @@ final class CommitCostTest {
     origin.step(now += 10, false);
 
     assertThat(origin.progress().inFlight()).isPositive();
+  }
+
+  @Test
+  void ownChangeSets_areWrittenWithoutAHistoryForTheBacklog() throws SQLException {
+    MigratingNode origin = nodes.get(0);
+    application.run("UPDATE t SET n=n+1");
+
+    origin.applier().settleAll();
+
+    assertThat(origin.store().policy().beforeImageBytes()).isZero();
+    origin.send(now += 10);
+    assertThat(origin.store().policy().beforeImageBytes()).isPositive();
+    assertThat(origin.store().policy().fallbacks()).isZero();
   }
 
   @Test

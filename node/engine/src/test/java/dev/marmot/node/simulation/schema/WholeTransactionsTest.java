@@ -64,7 +64,13 @@ final class WholeTransactionsTest {
 
   @Test
   void backlogOfDistinctRows_isAppliedBeforeAllOfItIsOrdered() throws Exception {
-    assertThat(backlog(1, 0, Set.of())).isGreaterThan(2);
+    assertThat(backlog(1, 0, Set.of(), false).steps()).isGreaterThan(2);
+  }
+
+  @Test
+  void backlogOfMergingTables_travelsInShortPrefixes() throws Exception {
+    assertThat(backlog(1, 0, Set.of(), true).changeSets())
+        .isGreaterThan(4 * ROWS / MigratingNode.MANY_ROWS);
   }
 
   @ParameterizedTest
@@ -133,25 +139,30 @@ final class WholeTransactionsTest {
 
   private void backlogs(Set<Rule> leftOut) throws Exception {
     for (long seed = 1; seed <= Long.getLong("schedules", 8); seed++) {
-      var unused = backlog(seed, 2, leftOut);
+      for (boolean merges : List.of(false, true)) {
+        var unused = backlog(seed, 2, leftOut, merges);
+      }
     }
   }
 
-  /**
-   * Transactions of 30 new rows each, of which so many also write an earlier row again.
-   *
-   * @return in how many steps another node got them
-   */
-  private int backlog(long seed, int repeats, Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(seed, ROWS, leftOut)) {
+  /** How another node got a backlog. */
+  private record Arrival(int steps, long changeSets) {}
+
+  /** Transactions of new rows, of which so many also write an earlier row again. */
+  private Arrival backlog(long seed, int repeats, Set<Rule> leftOut, boolean merges)
+      throws Exception {
+    try (Cluster cluster = new Cluster(seed, ROWS, leftOut, merges)) {
       String state = "SELECT group_concat(round) FROM t1";
-      int transactions = ROWS / 30;
+      int each = merges ? 20 : 30; // a short prefix has up to 25
+      int transactions = ROWS / each;
       List<List<String>> states = new ArrayList<>(List.of(cluster.plain.query(state)));
       List<Integer> again = cluster.random.ints(repeats, 1, transactions).boxed().toList();
       for (int i = 0; i < transactions; i++) {
-        int earlier = again.contains(i) ? 1 + cluster.random.nextInt(30 * i) : 0;
+        int earlier = again.contains(i) ? 1 + cluster.random.nextInt(each * i) : 0;
         cluster.write(
-            1, "UPDATE t1 SET round=%d WHERE (id-1)/30=%d OR id=%d".formatted(i + 1, i, earlier));
+            1,
+            "UPDATE t1 SET round=%d WHERE (id-1)/%d=%d OR id=%d"
+                .formatted(i + 1, each, i, earlier));
         var unused = cluster.nodes.get(0).store().newestSeq(); // as the commit watch does
         states.add(cluster.plain.query(state));
       }
@@ -167,7 +178,8 @@ final class WholeTransactionsTest {
       }
       assertThat(shown).as("seed %d", seed).isSubsetOf(states).contains(states.get(transactions));
       assertThat(cluster.nodes.get(1).conflicts()).isEmpty();
-      return shown.size();
+      assertThat(cluster.nodes.get(0).store().policy().fallbacks()).isZero();
+      return new Arrival(shown.size(), cluster.nodes.get(1).applier().changeSets());
     }
   }
 
@@ -228,6 +240,10 @@ final class WholeTransactionsTest {
     private long now;
 
     Cluster(long seed, int rows, Set<Rule> leftOut) throws Exception {
+      this(seed, rows, leftOut, false);
+    }
+
+    Cluster(long seed, int rows, Set<Rule> leftOut, boolean merges) throws Exception {
       random = new Random(new SplittableRandom(seed).nextLong());
       Path place = Files.createTempDirectory(directory, "seed");
       plain = new SqlFile(place.resolve("plain.db"));
@@ -242,7 +258,7 @@ final class WholeTransactionsTest {
       }
       for (int id = 1; id <= 3; id++) {
         Path file = Files.copy(place.resolve("plain.db"), place.resolve("n" + id + ".db"));
-        nodes.add(
+        MigratingNode node =
             new MigratingNode(
                     id,
                     file,
@@ -253,7 +269,8 @@ final class WholeTransactionsTest {
                 .withoutPowerLosses()
                 .without(leftOut)
                 .withKeyBlocks(TablePatterns.NONE, WINDOW, OptionalInt.empty())
-                .withWholeTransactions());
+                .withWholeTransactions();
+        nodes.add(merges ? node.merging(true) : node);
         files.add(new SqlFile(file));
       }
       rest();
