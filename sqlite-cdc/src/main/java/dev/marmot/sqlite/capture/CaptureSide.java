@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * Confined to the origin thread, except for what says so.
  */
 public final class CaptureSide implements AutoCloseable {
-  /** So many have the rows of one change set. */
-  private static final int SHORT_PREFIXES = 4;
+  /** A short prefix has at most the rows of a change set divided by this. */
+  private static final int SHORT_PREFIX_DIVISOR = 4;
 
   private final Connection connection;
   private final BookkeepingMemory memory;
@@ -334,7 +334,9 @@ public final class CaptureSide implements AutoCloseable {
     memory.commitEnds().forgetBefore(afterSeq);
     int all = limits.rows();
     for (int most :
-        beforeImages.isActive() ? List.of(Math.max(1, all / SHORT_PREFIXES), all) : List.of(all)) {
+        beforeImages.isActive()
+            ? List.of(Math.max(1, all / SHORT_PREFIX_DIVISOR), all)
+            : List.of(all)) {
       tail.read(afterSeq, most);
       if (limits.prefix() != CaptureLimits.Prefix.NEVER && !tail.fits() && mayEndEarly()) {
         tail.endAtCommit(

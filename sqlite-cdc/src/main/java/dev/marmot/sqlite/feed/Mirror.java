@@ -46,7 +46,6 @@ import org.jspecify.annotations.Nullable;
  * thread; others use a {@link MirrorReader}.
  */
 public final class Mirror implements FeedStore, AutoCloseable {
-
   private static final long WAL_BYTES = 16 << 20;
 
   private final OrderedCopy copy;

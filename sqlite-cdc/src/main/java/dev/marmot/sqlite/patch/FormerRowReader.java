@@ -33,6 +33,8 @@ final class FormerRowReader {
   private long newestBatch;
   private long newestPosition;
   private boolean anyMissing;
+
+  /** A batch above the floor never changes, and the applier asks for its rows one by one. */
   private @Nullable Loaded loaded;
 
   // The ids of the indexed batches. Trimmed ones do no harm, since no read begins below the floor.
@@ -80,7 +82,6 @@ final class FormerRowReader {
   /** Call first in each read transaction. Returns the oldest position at which rows can be read. */
   long begin() throws SQLException {
     floor = Long.MAX_VALUE;
-    loaded = null;
     bounds.forEach(
         row -> {
           floor = row.number(0);
@@ -153,9 +154,11 @@ final class FormerRowReader {
           .forEach(row -> loaded = new Loaded(id, row.number(0), FormerRows.split(row.bytes(1))));
     }
     byte[] image = Objects.requireNonNull(loaded).images().get((int) key.number(2));
-    return image.length == 0
-        ? null
-        : PackedRows.unpack(image, shape(loaded.shape()), key.number(0));
+    long shape = loaded.shape();
+    if (image.length > FormerRows.BATCH_BYTES) {
+      loaded = null; // too large to keep
+    }
+    return image.length == 0 ? null : PackedRows.unpack(image, shape(shape), key.number(0));
   }
 
   private TableShape shape(long id) throws SQLException {

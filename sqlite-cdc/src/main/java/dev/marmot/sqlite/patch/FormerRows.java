@@ -26,7 +26,7 @@ import java.util.function.LongConsumer;
  */
 public final class FormerRows {
   /** A reader loads a whole batch for one row. */
-  private static final int BATCH_BYTES = 16 << 10;
+  static final int BATCH_BYTES = 16 << 10;
 
   private static final byte[] UNKNOWN = {};
 

@@ -443,7 +443,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       open.mirror.forgetUpTo(durable);
       open.forgotten = Math.min(durable, open.position);
     }
-    // It shares the memory for a large transaction with the file, whose turn comes next.
+    // After a large transaction, the file needs this memory for its own page cache.
     open.mirror.replica().outlook().releaseMemory();
     SpoolSpan span = open.span;
     if (span != null) {

@@ -127,8 +127,10 @@ final class KeptRowRules {
     } else if (held.isPresent() && held.get().contested()) {
       release(held.get().image()); // the others can be all rows of a migration
     }
-    row.unpark();
-    row.unhold();
+    if (parked.isPresent() || held.isPresent()) {
+      row.unpark();
+      row.unhold();
+    }
   }
 
   private void release(RowImage image) {
