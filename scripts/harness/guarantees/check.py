@@ -22,7 +22,6 @@ from .losses import Losses
 from .operations import Operations, post
 from .options import parse, parser
 from .planted import environment as without_rule
-from .recoveries import Recoveries
 from .serial import run as serial
 from .site import Site
 
@@ -83,9 +82,8 @@ class Run:
         site.build(home, chosen, *([] if chosen.short else [
             f"--sink=log file:{home}/events rotate-size=16MiB", f"--max-log-entries={(10_000, 300)[chosen.seed % 2]}"]))
         self.cluster = site.enter_context(LoadedCluster(home, site.nodes, chosen.seed, chosen.rate))
-        self.faults = Faults(self.cluster, self.random, chosen.short)
-        self.recoveries = Recoveries(chosen.recovery)
-        self.health = Health(self.cluster, self.recoveries)
+        self.faults = Faults(self.cluster, self.random, chosen.short, chosen.recovery)
+        self.health = Health(self.cluster, self.faults.recoveries)
         self.kinds = self._kinds(site)
         self.passed = []
         self.anomalies = []
@@ -272,7 +270,7 @@ def torture(chosen, home, planted=None):
             except (RuntimeError, OSError, sqlite3.Error, subprocess.TimeoutExpired) as e:
                 run.anomalies.append(Anomaly("failed" if isinstance(e, ProgramEnded) else "stuck", str(e)))
                 kill_together(run.applications())
-        run.anomalies += run.last_anomalies() + run.recoveries.slow
+        run.anomalies += run.last_anomalies() + run.faults.recoveries.slow
     return run
 
 

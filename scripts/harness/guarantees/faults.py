@@ -7,6 +7,7 @@ from ..node import wait
 from ..program import kill_together
 from . import rows
 from .load import create
+from .recoveries import Recoveries
 
 OFTEN = ["kill", "pause", "migration"] * 2
 
@@ -14,11 +15,12 @@ OFTEN = ["kill", "pause", "migration"] * 2
 class Faults:
     """What is done to processes. Confined to the main thread."""
 
-    def __init__(self, cluster, random, short):
+    def __init__(self, cluster, random, short, recovery_limit):
         self.cluster, self.random, self.short = cluster, random, short
         self.count = Counter()
         self.downs = []
         self.log = []
+        self.recoveries = Recoveries(recovery_limit)
         self.over = None  # when the present fault ended, if it has waited for the nodes after that
 
     def of_processes(self):

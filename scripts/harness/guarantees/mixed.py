@@ -22,7 +22,6 @@ from .faults import Faults
 from .health import failures_and_errors
 from .history import Anomaly
 from .planted import NODE
-from .recoveries import Recoveries
 from .site import Site
 
 GROUPS = ("processes", "network", "clocks")
@@ -123,7 +122,7 @@ class MixedRun:
         self.consumers: list[StrictConsumer] = []
         self.cluster = site.enter_context(MixedCluster(home, site.nodes))
         self.tell = self.cluster.applications.tell
-        faults = self.faults = Faults(self.cluster, random.Random(chosen.seed), chosen.short)
+        faults = self.faults = Faults(self.cluster, random.Random(chosen.seed), chosen.short, chosen.recovery)
         processes = {"kill": faults.kill, "pause": faults.pause, "stop and start": faults.stop}
         if not chosen.short:
             processes |= {"kill two at once": faults.kill_two, "kill all at once": faults.kill_all,
@@ -131,7 +130,6 @@ class MixedRun:
         groups = {"processes": processes, "network": surroundings.of_network(faults, site.switch),
                   "clocks": surroundings.of_clocks(faults)}
         self.kinds = {kind: act for group in chosen.faults for kind, act in groups[group].items()}
-        self.recoveries = Recoveries(chosen.recovery)
         self.anomalies: list[Anomaly] = []
         self.counts: Counter[str] = Counter()
 
@@ -180,7 +178,7 @@ class MixedRun:
         time.sleep(1)
         self.tell("pause")
         if fault:
-            self.recoveries.measure(fault, cluster.await_barriers, over)
+            self.faults.recoveries.measure(fault, cluster.await_barriers, over)
         cluster.await_replicating()
         wait(cluster.is_idle, "an idle cluster", LIMIT)
         for node, (process, whole) in zip(cluster.nodes, before):

@@ -23,7 +23,7 @@ def histogram(recoveries):
 
 def conclude(run, tables):
     """Prints the tables and the verdict of a run, and writes its pages."""
-    tables = tables | run.recoveries.table()
+    tables = tables | run.faults.recoveries.table()
     for title, counts in tables.items():
         print(f"{title}: " + "; ".join(f"{kind} {number}" for kind, number in counts.items()))
     told = [str(anomaly)[:2000] for anomaly in run.anomalies[:MOST_PRINTED]]

@@ -13,7 +13,6 @@ from .. import journal, report, rows, surroundings
 from ..faults import Faults
 from ..health import failures_and_errors
 from ..history import Anomaly
-from ..recoveries import Recoveries
 from ..site import Site
 from . import judge, workload
 from .cluster import PrimaryCluster
@@ -24,8 +23,8 @@ GROUPS = ("processes", "operations", "network", "clocks")
 class PrimaryFaults(Faults):
     """Most faults hit the primary. Confined to the main thread."""
 
-    def __init__(self, cluster: PrimaryCluster, chance: random.Random) -> None:
-        super().__init__(cluster, chance, False)
+    def __init__(self, cluster: PrimaryCluster, chance: random.Random, recovery_limit: float) -> None:
+        super().__init__(cluster, chance, False, recovery_limit)
         self.handovers: list[judge.Handover] = []
 
     def some(self, number: int) -> list[Node]:
@@ -71,12 +70,11 @@ class PrimaryRun:
         site.build(home, chosen, "--writers=primary", "--max-conflicts=10000000",
                    f"--max-log-entries={(10_000, 300)[chosen.seed % 2]}")
         self.cluster = site.enter_context(PrimaryCluster(home, site.nodes, chosen.witness))
-        self.faults = PrimaryFaults(self.cluster, random.Random(chosen.seed))
+        self.faults = PrimaryFaults(self.cluster, random.Random(chosen.seed), chosen.recovery)
         groups = {"processes": self.faults.of_processes(), "operations": {"handovers": self.faults.hand_over},
                   "network": surroundings.of_network(self.faults, site.switch),
                   "clocks": surroundings.of_clocks(self.faults)}
         self.kinds = {kind: act for group in chosen.faults for kind, act in groups[group].items()}
-        self.recoveries = Recoveries(chosen.recovery)
         self.anomalies: list[Anomaly] = []
         self.counts: Counter[str] = Counter()
 
@@ -98,12 +96,12 @@ class PrimaryRun:
         kind = ""
         for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
             if self.faults.random.random() < 0.7:  # else faults overlap
-                self.recoveries.measure(kind, cluster.await_replicating)
+                self.faults.recoveries.measure(kind, cluster.await_replicating)
             time.sleep(self.faults.random.uniform(0.5, 2))
             self.counts["seconds of faults"] = round(time.monotonic() - begin)
             if failures(cluster.programs()):
                 break
-        self.recoveries.measure(kind, cluster.await_replicating)
+        self.faults.recoveries.measure(kind, cluster.await_replicating)
         cluster.finish("writer", "web")
         for node in cluster.servers:
             wait(lambda one=node: one.barrier(20), f"a barrier on {node.name}", 60)
