@@ -214,6 +214,21 @@ final class FloorTest {
     assertThat(cluster.recorder(3).asked()).isEmpty();
   }
 
+  /** The same happens where the leader compacts its log between two entries of one message. */
+  @Test
+  void entryThatCannotBeReadOnce_doesNotStopTheSender() throws IOException {
+    long last = leaveThirdNodeBehind();
+    Path segment = find(directory.resolve("n1"), "log_%d-%d".formatted(last - 7, last - 6));
+    Path aside = Files.move(segment, directory.resolve("aside"));
+    cluster.start(3);
+    await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last - 9);
+    await().during(Duration.ofMillis(500)).until(() -> cluster.node(3).committed(SHARD) < last - 7);
+
+    Files.move(aside, segment);
+
+    await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last);
+  }
+
   /** Node 1 leads the shard. Returns the last index, which the stopped node 3 lacks. */
   private long leaveThirdNodeBehind() throws IOException {
     cluster.start(1, 2, 3);

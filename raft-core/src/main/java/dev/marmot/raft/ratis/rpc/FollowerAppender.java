@@ -8,8 +8,10 @@ import dev.marmot.raft.ratis.peer.PeerLink;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.protocol.RaftGroupId;
 import dev.marmot.shaded.ratis.server.RaftServer;
+import dev.marmot.shaded.ratis.server.RaftServerConfigKeys;
 import dev.marmot.shaded.ratis.server.leader.FollowerInfo;
 import dev.marmot.shaded.ratis.server.leader.LeaderState;
 import dev.marmot.shaded.ratis.server.leader.LogAppenderBase;
@@ -22,6 +24,7 @@ import dev.marmot.shaded.ratis.util.function.CheckedRunnable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
@@ -58,6 +61,7 @@ final class FollowerAppender extends LogAppenderBase {
   private final RaftRpc rpc;
   private final RaftRpc.Links links;
   private final long term;
+  private final long mostBytes;
   private final AtomicLong lastCallId = new AtomicLong();
   private final AtomicBoolean entriesAwaited = new AtomicBoolean();
   private final AtomicBoolean newsAwaited = new AtomicBoolean();
@@ -94,6 +98,9 @@ final class FollowerAppender extends LogAppenderBase {
     this.rpc = (RaftRpc) getServerRpc();
     this.links = rpc.links(follower.getPeer());
     this.term = division.getInfo().getCurrentTerm();
+    this.mostBytes =
+        RaftServerConfigKeys.Log.Appender.bufferByteLimit(division.getRaftServer().getProperties())
+            .getSize();
   }
 
   RaftGroupId group() {
@@ -235,11 +242,9 @@ final class FollowerAppender extends LogAppenderBase {
 
   private void sendEntries() throws RaftLogIOException {
     AppendEntriesRequestProto request = nextEntries();
-    if (request != null && request.getEntriesCount() > 0) {
+    if (request != null) {
       send(request);
       notifyLogAppender(); // others may write before the next ones
-    } else if (request != null) {
-      send(links.urgent(), request); // Ratis makes a heartbeat when one is due
     }
   }
 
@@ -256,7 +261,35 @@ final class FollowerAppender extends LogAppenderBase {
       }
       return null;
     }
-    return newAppendEntriesRequest(lastCallId.incrementAndGet(), false);
+    return readFrom(getFollower().getNextIndex());
+  }
+
+  /**
+   * Null if that entry is not in the log any more. Ratis (3.3.0) has such a method, but it fails
+   * for good once a read has failed halfway, as during log compaction.
+   */
+  private @Nullable AppendEntriesRequestProto readFrom(long first) throws RaftLogIOException {
+    TermIndex previous = getPrevious(first);
+    if (previous == null
+        && first > RaftLog.LEAST_VALID_LOG_INDEX
+        && first != getFollower().getSnapshotIndex() + 1) {
+      return null;
+    }
+    List<LogEntryProto> entries = new ArrayList<>();
+    long bytes = 0;
+    for (long index = first, end = getRaftLog().getNextIndex(); index < end; index++) {
+      LogEntryProto entry = getRaftLog().get(index);
+      if (entry == null || (index > first && bytes + entry.getSerializedSize() > mostBytes)) {
+        break;
+      }
+      bytes += entry.getSerializedSize();
+      entries.add(entry);
+    }
+    return entries.isEmpty()
+        ? null
+        : getLeaderState()
+            .newAppendEntriesRequestProto(
+                getFollower(), entries, previous, lastCallId.incrementAndGet());
   }
 
   /**
@@ -332,7 +365,7 @@ final class FollowerAppender extends LogAppenderBase {
                 getFollower(), List.of(), previous, lastCallId.incrementAndGet());
     tell(known);
     telling = true;
-    send(links.urgent(), request);
+    sendHeartbeat(request);
   }
 
   /**
@@ -344,12 +377,12 @@ final class FollowerAppender extends LogAppenderBase {
         pending.isEmpty() ? getFollower().getNextIndex() : getFollower().getMatchIndex() + 1);
   }
 
-  private void send(PeerLink link, AppendEntriesRequestProto heartbeat) {
+  private void sendHeartbeat(AppendEntriesRequestProto heartbeat) {
     Timestamp time = Timestamp.currentTime();
     getFollower().updateLastRpcSendTime(true);
     var unused =
         RaftMethod.APPEND
-            .call(link, heartbeat, ANSWER)
+            .call(links.urgent(), heartbeat, ANSWER)
             .whenComplete(
                 (reply, failure) -> {
                   telling = false;
