@@ -1,7 +1,7 @@
 """Judges the end: equal files, and what became of every write. Pure."""
 from dataclasses import dataclass
 
-from .history import Anomaly
+from .history import Anomaly, History, Op
 
 NO_IMAGE = "?"
 
@@ -66,19 +66,36 @@ def lost(history, alive, conflicts):
 
 
 def undone(history, conflicts):
-    """The updates that the logs call undone, with the versions before them that no other node has replaced."""
+    """The updates that the logs call undone, with their origin's versions before them.
+
+    A version that another node has replaced was valid there, so it counts only if it has lost the same value.
+    """
     found = set()
-    todo = [entry.uid for entries in conflicts.values() for entry in entries
+    todo = [(entry.uid, entry) for entries in conflicts.values() for entry in entries
             if entry.reason == "UNDONE" and entry.uid in history.ops]
     while todo:
-        uid = todo.pop()
-        if uid not in found:
-            found.add(uid)
+        uid, entry = todo.pop()
+        if (uid, entry) not in found:
+            found.add((uid, entry))
             origin = history.op_tx[uid].origin
-            todo += [old for old in history.ops[uid].saw
+            todo += [(old, entry) for old in history.ops[uid].saw
                      if old in history.ops and history.ops[old].key == history.ops[uid].key
-                     and {history.op_tx[one].origin for one in (old, *history.replaced_by[old])} == {origin}]
-    return found
+                     and history.op_tx[old].origin == origin
+                     and ({history.op_tx[one].origin for one in history.replaced_by[old]} == {origin}
+                          or _lost_same_value(history, history.ops[old], entry))]
+    return {uid for uid, _ in found}
+
+
+def _lost_same_value(history: History, op: Op, entry: Conflict) -> bool:
+    """Whether the entry's winner has concurrently claimed a value that both this version and the logged one have.
+
+    The winner can show such a version, once its application has given the value up again.
+    """
+    logged = history.ops[entry.uid]
+    return any(other.table == op.table and other.key != op.key
+               and any(a == b == c for a, b, c in zip(op.unique, logged.unique, other.unique))
+               and _unseen(history, history.op_tx[op.uid], other) and _unseen(history, tx, op)
+               for tx in history.by_origin.get(entry.winner, ()) for other in tx.ops)
 
 
 def false_conflicts(history, conflicts):

@@ -292,6 +292,18 @@ class Fates(unittest.TestCase):
             shown = Snapshot(3, 0, 9, {1: {"v": newest}, 2: {"v": 1}}, [("name", 5, "old")])
             self.assertEqual(expected, kinds(judge.stale(history, [shown], excused)))
 
+    def test_an_undo_passes_a_version_that_another_node_replaced_only_if_that_lost_too(self):
+        for code, seen, expected in ((1, {}, []), (9, {}, ["stale"]), (1, {2: 1}, ["stale"])):
+            history = history_of(
+                tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 4))]),
+                tx(2, 1, ops=[Op("name", 8, "first", unique=("b", 1))]),
+                tx(1, 2, seen, ops=[Op("name", 5, "claim", ("old",), unique=("a", code))]),
+                tx(1, 3, seen, ops=[Op("name", 5, "logged", ("claim",), unique=("c", 1))]),
+                tx(2, 2, {1: 2}, ops=[Op("name", 9, "taker", ("claim",), unique=("a", 7))]))
+            undone = fates.undone(history, {1: [fates.Conflict("name", "logged", 2, "UNDONE")]})
+            shown = Snapshot(1, 0, 9, {1: {"v": 3}, 2: {"v": 1}}, [("name", 5, "old")])
+            self.assertEqual(expected, kinds(judge.stale(history, [shown], undone)))
+
     def test_unequal_logs(self):
         other = fates.Conflict("contested", "first", 2, "OVERWRITTEN", 1, 7)
         self.assertEqual(kinds(fates.unequal_logs({1: [other], 2: [other]})), [])
