@@ -1,6 +1,7 @@
 package dev.marmot.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.RaftNode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -220,6 +222,15 @@ final class FloorTest {
     long last = leaveThirdNodeBehind();
     Path segment = find(directory.resolve("n1"), "log_%d-%d".formatted(last - 7, last - 6));
     Path aside = Files.move(segment, directory.resolve("aside"));
+    // Ratis drops the segment from its cache only when later ones need the room.
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(
+            () -> {
+              var unused = fill(1, SHARD, 1);
+              assertThatThrownBy(() -> cluster.node(1).read(SHARD, last - 7))
+                  .isInstanceOf(UncheckedIOException.class);
+            });
     cluster.start(3);
     await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last - 9);
     await().during(Duration.ofMillis(500)).until(() -> cluster.node(3).committed(SHARD) < last - 7);
