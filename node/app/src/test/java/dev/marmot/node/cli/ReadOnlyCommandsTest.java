@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -247,17 +248,32 @@ class ReadOnlyCommandsTest {
   }
 
   private void assertReplacedFileStays(Path database, RunningNode node, String pane)
-      throws IOException {
+      throws Exception {
+    CompletableFuture<Void> probes = whileReady(node, () -> {});
+    CompletableFuture<Void> scrapes = whileReady(node, node.control()::metrics);
     for (String suffix : List.of("", "-wal", "-shm")) {
       Files.move(Path.of(database + suffix), out.resolve("former.db" + suffix));
     }
     Files.copy(directory.resolve("backup.db"), database);
-    await().atMost(PATIENCE).until(() -> !node.control().readiness().ready());
+    CompletableFuture<Void> asked = CompletableFuture.allOf(probes, scrapes);
+    await().atMost(PATIENCE).until(asked::isDone);
+    asked.get();
     Map<String, String> before = FileStates.of(database.resolveSibling(""));
     for (String line : PREVIEW_A_RESET) {
       assertThat(marmot(line + pane, database)).as("%s: %s", line, output).isZero();
       assertThat(FileStates.of(database.resolveSibling(""))).as(line).isEqualTo(before);
     }
+  }
+
+  /** Asks without a pause, so that a request is under way when the node notices the new file. */
+  private static CompletableFuture<Void> whileReady(RunningNode node, Runnable request) {
+    return CompletableFuture.runAsync(
+        () -> {
+          while (node.control().readiness().ready()) {
+            request.run();
+          }
+        },
+        task -> new Thread(task).start());
   }
 
   private void assertRunningNodeStays(Path database, String pane) throws Exception {

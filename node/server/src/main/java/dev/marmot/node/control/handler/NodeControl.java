@@ -20,6 +20,7 @@ import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;
+import dev.marmot.sqlite.FileInDoubtException;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Who in a running node answers which call of its operators. Thread-safe. */
 public final class NodeControl implements ServerControl {
@@ -158,13 +160,20 @@ public final class NodeControl implements ServerControl {
   @Override
   public String metrics() {
     meters.feed(feed.status());
-    if (node.store().doubt().isEmpty()) {
-      meters.loggedConflicts(node.store().kept().loggedConflicts());
-    }
+    fromFile(() -> node.store().kept().loggedConflicts()).ifPresent(meters::loggedConflicts);
     return meters.scrape(
         status.status(StatusRequest.getDefaultInstance()),
         shards.show(ShardsRequest.getDefaultInstance()),
-        node.store().doubt().isPresent() ? Map.of() : node.store().kept().conflictReasons());
+        fromFile(() -> node.store().kept().conflictReasons()).orElse(Map.of()));
+  }
+
+  /** Empty if the file is in doubt, which this very query may be the first to notice. */
+  private <T> Optional<T> fromFile(Supplier<T> query) {
+    try {
+      return node.store().doubt().isPresent() ? Optional.empty() : Optional.of(query.get());
+    } catch (FileInDoubtException e) {
+      return Optional.empty(); // readiness and the status report it
+    }
   }
 
   @Override
@@ -174,13 +183,12 @@ public final class NodeControl implements ServerControl {
 
   @Override
   public Readiness readiness() {
+    // Before the reasons, so that these include what reading the file has revealed.
+    List<String> warnings =
+        fromFile(() -> Stream.concat(held.warnings().stream(), health.standing().stream()).toList())
+            .orElse(List.of());
     List<String> reasons = new ArrayList<>(health.reasons());
     node.served().obstacle().ifPresent(reasons::add);
-    if (node.store().doubt().isPresent()) {
-      return new Readiness(false, reasons, List.of()); // it cannot be asked for more
-    }
-    List<String> warnings = new ArrayList<>(held.warnings());
-    warnings.addAll(health.standing());
     return new Readiness(reasons.isEmpty(), reasons, warnings);
   }
 
