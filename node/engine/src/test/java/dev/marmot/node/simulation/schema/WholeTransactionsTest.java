@@ -73,6 +73,19 @@ final class WholeTransactionsTest {
         .isGreaterThan(4 * ROWS / MigratingNode.MANY_ROWS);
   }
 
+  @Test
+  void backlog_rewritesAKeyAfterTooManyToCompare_isNotCutBeforeThat() throws Exception {
+    try (Cluster cluster = new Cluster(1, ROWS, Set.of(), true)) {
+      // Each transaction spans the whole key range, so no later key can be skipped.
+      List<String> transactions = new ArrayList<>();
+      for (int i = 1; i <= 30; i++) {
+        transactions.add("UPDATE t1 SET round=%d WHERE id%%40=%d".formatted(i, i));
+      }
+      transactions.add("UPDATE t1 SET round=-1 WHERE id=1");
+      var unused = arrival(cluster, transactions);
+    }
+  }
+
   @ParameterizedTest
   @MethodSource("migrations")
   void largeMigration_arrivesWhole(String statements) throws Exception {
@@ -152,35 +165,46 @@ final class WholeTransactionsTest {
   private Arrival backlog(long seed, int repeats, Set<Rule> leftOut, boolean merges)
       throws Exception {
     try (Cluster cluster = new Cluster(seed, ROWS, leftOut, merges)) {
-      String state = "SELECT group_concat(round) FROM t1";
       int each = merges ? 20 : 30; // a short prefix has up to 25
-      int transactions = ROWS / each;
-      List<List<String>> states = new ArrayList<>(List.of(cluster.plain.query(state)));
-      List<Integer> again = cluster.random.ints(repeats, 1, transactions).boxed().toList();
-      for (int i = 0; i < transactions; i++) {
+      int count = ROWS / each;
+      List<Integer> again = cluster.random.ints(repeats, 1, count).boxed().toList();
+      List<String> transactions = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
         int earlier = again.contains(i) ? 1 + cluster.random.nextInt(each * i) : 0;
-        cluster.write(
-            1,
+        transactions.add(
             "UPDATE t1 SET round=%d WHERE (id-1)/%d=%d OR id=%d"
                 .formatted(i + 1, each, i, earlier));
-        var unused = cluster.nodes.get(0).store().newestSeq(); // as the commit watch does
-        states.add(cluster.plain.query(state));
       }
-      Set<List<String>> shown = new HashSet<>();
-      for (int step = 0; step < 60; step++) {
-        cluster.nodes.get(0).send(cluster.now += 50);
-        cluster.logs.commitAll(cluster.random);
-        cluster.nodes.get(0).catchUp();
-        cluster.nodes.get(1).deliver(Integer.MAX_VALUE);
-        while (cluster.nodes.get(1).applier().step(1)) {
-          shown.add(cluster.files.get(1).query(state));
-        }
-      }
-      assertThat(shown).as("seed %d", seed).isSubsetOf(states).contains(states.get(transactions));
-      assertThat(cluster.nodes.get(1).conflicts()).isEmpty();
-      assertThat(cluster.nodes.get(0).store().policy().fallbacks()).isZero();
-      return new Arrival(shown.size(), cluster.nodes.get(1).applier().changeSets());
+      return arrival(cluster, transactions);
     }
+  }
+
+  /** Fails if the other node shows a state that the origin never had. */
+  private static Arrival arrival(Cluster cluster, List<String> transactions) throws Exception {
+    String state = "SELECT group_concat(round) FROM t1";
+    List<List<String>> states = new ArrayList<>(List.of(cluster.plain.query(state)));
+    for (String transaction : transactions) {
+      cluster.write(1, transaction);
+      var unused = cluster.nodes.get(0).store().newestSeq(); // as the commit watch does
+      states.add(cluster.plain.query(state));
+    }
+    Set<List<String>> shown = new HashSet<>();
+    for (int step = 0; step < 60; step++) {
+      cluster.nodes.get(0).send(cluster.now += 50);
+      cluster.logs.commitAll(cluster.random);
+      cluster.nodes.get(0).catchUp();
+      cluster.nodes.get(1).deliver(Integer.MAX_VALUE);
+      while (cluster.nodes.get(1).applier().step(1)) {
+        shown.add(cluster.files.get(1).query(state));
+      }
+    }
+    assertThat(shown)
+        .as("%s", transactions)
+        .isSubsetOf(states)
+        .contains(states.get(transactions.size()));
+    assertThat(cluster.nodes.get(1).conflicts()).isEmpty();
+    assertThat(cluster.nodes.get(0).store().policy().fallbacks()).isZero();
+    return new Arrival(shown.size(), cluster.nodes.get(1).applier().changeSets());
   }
 
   private void migrate(String statements, Set<Rule> leftOut) throws Exception {
