@@ -105,7 +105,7 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
       RowImage sent = row.image();
       Optional<RowImage> known = target().ordered(row);
       if (known.isPresent() || Resolver.isDropped(sent, race)) {
-        return known;
+        return known.map(it -> isEstimatedWith(row, race) ? withFormerValues(it, sent) : it);
       }
       // A row that is only replaced needs no more than the values that it loses.
       return Resolver.isMerged(sent, race)
@@ -131,14 +131,32 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
     return target()
         .withoutIncrements(row)
         .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
-        .map(
-            it -> {
-              List<SqliteValue> values = new ArrayList<>(it.values());
-              patch.edit().former().stream()
-                  .filter(former -> !former.counter())
-                  .forEach(former -> values.set(former.column(), former.value()));
-              return it.with(values);
-            });
+        .map(it -> withFormerValues(it, patch));
+  }
+
+  /**
+   * Whether the shadowed row was estimated from a local row that already had this patch of an
+   * earlier process, and no other node has overwritten a local value since.
+   */
+  private boolean isEstimatedWith(ReplicaRow row, Race race) {
+    RowImage patch = row.image();
+    return applying.own()
+        && Resolver.isMerged(patch, race)
+        && patch.edit().hasBeforeImage()
+        && window.unmerged().isRebased(patch)
+        && target().seen(row).isEmpty();
+  }
+
+  /** The row with the values that a patch replaces, except in its counters. */
+  private static RowImage withFormerValues(RowImage row, RowImage patch) {
+    if (row.tombstone() || !row.shape().equals(patch.shape())) {
+      return row;
+    }
+    List<SqliteValue> values = new ArrayList<>(row.values());
+    patch.edit().former().stream()
+        .filter(former -> !former.counter())
+        .forEach(former -> values.set(former.column(), former.value()));
+    return row.with(values);
   }
 
   /** Null where the table does not merge. */
