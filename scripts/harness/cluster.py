@@ -1,5 +1,7 @@
 """Several nodes that form one cluster."""
 import os
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 from .node import Node, free_ports, wait
 from .program import ProgramEnded, failures, kill_together
@@ -57,6 +59,23 @@ class Cluster:
             raise TimeoutError(f"{e}; " + "; ".join(node.explain() for node in nodes)) from e
         if ended := failures(nodes):
             raise ProgramEnded("; ".join(ended))
+
+    def await_barriers(self, *nodes: Node, limit: float = 120) -> str:
+        """Returns when these nodes, or all, have what was committed until now, and says when each step was over."""
+        begin, steps = time.monotonic(), []
+        for node in self.nodes:
+            self.await_ready(node, limit=limit)
+            steps.append(f"{node.name} ready at {time.monotonic() - begin:.1f} s")
+
+        def barrier(node: Node) -> str:
+            wait(lambda: node.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
+            return f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s"
+
+        # At once: a later barrier would also wait for what was written during the earlier ones.
+        with ThreadPoolExecutor(len(self.nodes)) as pool:
+            steps += pool.map(barrier, nodes or self.nodes)
+        self.await_ready(limit=limit)
+        return ", ".join(steps)
 
     def programs(self):
         """Everything that runs."""

@@ -2,12 +2,10 @@
 import json
 import os
 import sys
-import time
-from concurrent.futures import ThreadPoolExecutor
 
 from .. import cluster, power
-from ..node import SCRIPTS, wait
-from ..program import Program, failures
+from ..node import SCRIPTS
+from ..program import Program
 from . import rows
 
 
@@ -87,20 +85,7 @@ class LoadedCluster(cluster.Cluster):
 
     def await_replicating(self, limit=120):
         """Returns when every node has what was committed anywhere until now, and says when each step was over."""
-        begin, steps = time.monotonic(), []
-        for node in self.nodes:
-            self.await_ready(node, limit=limit)
-            steps.append(f"{node.name} ready at {time.monotonic() - begin:.1f} s")
-
-        def barrier(node):
-            wait(lambda: node.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
-            return f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s"
-
-        # At once: a later barrier would also wait for what was written during the earlier ones.
-        with ThreadPoolExecutor(len(self.nodes)) as pool:
-            steps += pool.map(barrier, self.nodes)
-        self.await_ready(limit=limit)
-        return ", ".join(steps)
+        return self.await_barriers(limit=limit)
 
     def lose_power(self, index, random):
         """Of the server of a node; whether the node was alive until then."""

@@ -80,12 +80,6 @@ class MixedCluster(Cluster):
         """Returns when all nodes are ready."""
         self.await_ready(limit=LIMIT)
 
-    def await_barriers(self) -> None:
-        """Returns when every node has what was committed anywhere until now."""
-        self.await_replicating()
-        for node in self.nodes:
-            wait(functools.partial(node.barrier, 20), f"a barrier on {node.name}", LIMIT)
-
     def is_idle(self) -> bool:
         """Whether a round of barriers has found nothing to do, and no table awaits a comparison."""
         before = [progress(node) for node in self.nodes]
@@ -178,7 +172,7 @@ class MixedRun:
         time.sleep(1)
         self.tell("pause")
         if fault:
-            self.faults.recoveries.measure(fault, cluster.await_barriers, over)
+            self.faults.recoveries.measure(fault, lambda: cluster.await_barriers(limit=LIMIT), over)
         cluster.await_replicating()
         wait(cluster.is_idle, "an idle cluster", LIMIT)
         for node, (process, whole) in zip(cluster.nodes, before):

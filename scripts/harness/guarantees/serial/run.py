@@ -7,7 +7,7 @@ import time
 from collections import Counter
 from typing import Any, Callable
 
-from ...node import Node, wait
+from ...node import Node
 from ...program import failures
 from .. import journal, report, rows, surroundings
 from ..faults import Faults
@@ -93,18 +93,21 @@ class PrimaryRun:
         for process in cluster.applications:
             process.start()
         begin = time.monotonic()
-        kind = ""
+        unmeasured = None
         for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
-            if self.faults.random.random() < 0.7:  # else faults overlap
+            unmeasured = None
+            if self.faults.random.random() < 0.7:
                 self.faults.recoveries.measure(kind, cluster.await_replicating)
+            else:  # the next fault overlaps it
+                unmeasured = kind, cluster.await_replicating, time.monotonic()
             time.sleep(self.faults.random.uniform(0.5, 2))
             self.counts["seconds of faults"] = round(time.monotonic() - begin)
             if failures(cluster.programs()):
                 break
-        self.faults.recoveries.measure(kind, cluster.await_replicating)
+        if unmeasured:
+            self.faults.recoveries.measure(*unmeasured)
         cluster.finish("writer", "web")
-        for node in cluster.servers:
-            wait(lambda one=node: one.barrier(20), f"a barrier on {node.name}", 60)
+        cluster.await_barriers(*cluster.servers, limit=60)
         cluster.finish("reader")
 
     def examine(self) -> None:
