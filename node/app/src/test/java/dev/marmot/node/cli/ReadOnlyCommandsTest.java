@@ -252,7 +252,7 @@ class ReadOnlyCommandsTest {
     CompletableFuture<Void> probes = whileReady(node, () -> {});
     CompletableFuture<Void> scrapes = whileReady(node, node.control()::metrics);
     for (String suffix : List.of("", "-wal", "-shm")) {
-      Files.move(Path.of(database + suffix), out.resolve("former.db" + suffix));
+      Files.deleteIfExists(Path.of(database + suffix)); // the node may set its WAL aside first
     }
     Files.copy(directory.resolve("backup.db"), database);
     CompletableFuture<Void> asked = CompletableFuture.allOf(probes, scrapes);
