@@ -412,7 +412,9 @@
                     <exclude>com/google/common/collect/*ClassToInstanceMap*</exclude>
                     <exclude>com/google/common/collect/*ImmutableTable*</exclude>
                     <exclude>com/google/common/collect/AbstractTable*</exclude>
+                    <exclude>com/google/common/collect/CompactLinkedHashMap*</exclude>
                     <exclude>com/google/common/collect/EnumMultiset*</exclude>
+                    <exclude>com/google/common/collect/ForwardingNavigableMap*</exclude>
                     <exclude>com/google/common/collect/TableCollectors*</exclude>
                     <exclude>com/google/common/collect/TreeBasedTable*</exclude>
                     <exclude>com/google/common/io/File*</exclude>
@@ -420,6 +422,7 @@
                     <exclude>com/google/common/math/*Stats*</exclude>
                     <exclude>com/google/common/math/BigIntegerMath*</exclude>
                     <exclude>com/google/common/math/LinearTransformation*</exclude>
+                    <exclude>com/google/common/primitives/Booleans*</exclude>
                     <exclude>com/google/common/primitives/Doubles*</exclude>
                     <exclude>com/google/common/primitives/Floats*</exclude>
                     <exclude>com/google/common/util/concurrent/*RateLimiter*</exclude>
@@ -456,6 +459,7 @@
                     <exclude>io/micrometer/registry/otlp/**/metrics/Sdk*</exclude>
                     <exclude>io/micrometer/registry/otlp/**/metrics/internal/state/*</exclude>
                     <exclude>io/nats/client/support/JwtUtils*</exclude>
+                    <exclude>io/netty/buffer/ByteBufProcessor*</exclude>
                     <exclude>io/netty/channel/ManualIoEventLoop*</exclude>
                     <exclude>io/netty/handler/codec/compression/*Decompressor*</exclude>
                     <exclude>io/netty/handler/codec/compression/Lz*</exclude>
@@ -475,6 +479,7 @@
                     <exclude>io/netty/util/collection/CharCollections*</exclude>
                     <exclude>io/netty/util/collection/Long*</exclude>
                     <exclude>io/netty/util/collection/Short*</exclude>
+                    <exclude>io/netty/util/concurrent/NonSticky*</exclude>
                     <exclude>io/netty/util/concurrent/UnorderedThreadPool*</exclude>
                     <exclude>io/vertx/core/parsetools/impl/JsonParserImpl*</exclude>
                     <exclude>org/HdrHistogram/HistogramLog*</exclude>
