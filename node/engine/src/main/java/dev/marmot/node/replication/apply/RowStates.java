@@ -15,9 +15,6 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
-import dev.marmot.sqlite.SqliteValue;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +102,8 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
       RowImage sent = row.image();
       Optional<RowImage> known = target().ordered(row);
       if (known.isPresent() || Resolver.isDropped(sent, race)) {
-        return known.map(it -> isEstimatedWith(row, race) ? withFormerValues(it, sent) : it);
+        return known.map(
+            it -> isEstimatedWith(row, race) ? RowPatches.withFormerValues(it, sent) : it);
       }
       // A row that is only replaced needs no more than the values that it loses.
       return Resolver.isMerged(sent, race)
@@ -131,7 +129,7 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
     return target()
         .withoutIncrements(row)
         .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
-        .map(it -> withFormerValues(it, patch));
+        .map(it -> RowPatches.withFormerValues(it, patch));
   }
 
   /**
@@ -145,18 +143,6 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         && patch.edit().hasBeforeImage()
         && window.unmerged().isRebased(patch)
         && target().seen(row).isEmpty();
-  }
-
-  /** The row with the values that a patch replaces, except in its counters. */
-  private static RowImage withFormerValues(RowImage row, RowImage patch) {
-    if (row.tombstone() || !row.shape().equals(patch.shape())) {
-      return row;
-    }
-    List<SqliteValue> values = new ArrayList<>(row.values());
-    patch.edit().former().stream()
-        .filter(former -> !former.counter())
-        .forEach(former -> values.set(former.column(), former.value()));
-    return row.with(values);
   }
 
   /** Null where the table does not merge. */
