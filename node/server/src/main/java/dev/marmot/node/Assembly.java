@@ -22,6 +22,7 @@ import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.peer.ConflictArchiver;
 import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
+import dev.marmot.node.peer.ConflictSharing;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.peer.SettingsWatch;
@@ -129,7 +130,9 @@ final class Assembly {
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
-    DatabaseReplica replica = new DatabaseReplica(config, replicator, store);
+    ConflictSharing sharing =
+        parts.add(new ConflictSharing(self, store, format, late.raft(), late.peers()));
+    DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings = settings(store, format);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
@@ -137,7 +140,7 @@ final class Assembly {
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft(), format);
     Availability availability = new Availability(config, parts, replica, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
-    handlers.putAll(late.rollCall(config, identity, store, dealer));
+    addAll(handlers, late.rollCall(config, identity, store, dealer), sharing.handlers(replicator));
     RaftNode raft =
         openRaft(new ProtocolSettings(config, prepared).raft(directory, handlers), replicator);
     NodeMirror mirror =

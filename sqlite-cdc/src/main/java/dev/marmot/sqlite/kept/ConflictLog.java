@@ -137,6 +137,14 @@ public final class ConflictLog implements AutoCloseable {
         (int) row.number(6));
   }
 
+  /** The id of the newest entry, or 0. */
+  public static long newest(Connection connection) throws SQLException {
+    try (Query query =
+        new Query(connection, "SELECT coalesce(max(id),0) FROM main.__marmot_conflict")) {
+      return query.number(0);
+    }
+  }
+
   /** How many there are of each reason. */
   public static Map<String, Long> reasons(Connection connection) throws SQLException {
     Map<String, Long> reasons = new TreeMap<>();

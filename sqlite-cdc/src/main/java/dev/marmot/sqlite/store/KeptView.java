@@ -257,6 +257,11 @@ public final class KeptView {
     return status().read("read the conflict log", c -> ConflictLog.heads(c, after, limit));
   }
 
+  /** The id of the newest entry of the conflict log, or 0; cheap. */
+  public long newestConflict() {
+    return status().read("read the conflict log", ConflictLog::newest);
+  }
+
   /** Those of another node's conflict log that this one neither has nor has removed. */
   public List<ConflictHead> lackingConflicts(List<ConflictHead> theirs) {
     List<ConflictHead> lacking =

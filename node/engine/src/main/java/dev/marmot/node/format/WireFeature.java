@@ -58,6 +58,9 @@ public enum WireFeature {
   /** Stops of the application, and restores: an older node would start it meanwhile. */
   MAINTENANCE(5),
 
+  /** The call {@code fetch-conflicts}, which an older node would refuse. */
+  FETCH_CONFLICTS(5),
+
   /** Chunks and dated folders in a snapshot store, which an older node would not find. */
   STORE_CHUNKS(5);
 

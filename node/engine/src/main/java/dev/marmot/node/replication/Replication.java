@@ -221,7 +221,7 @@ final class Replication implements AutoCloseable {
       }
       settle();
       cache.idle(System.nanoTime());
-      return IDLE_MILLIS;
+      return lessons.isEmpty() ? IDLE_MILLIS : 0;
     }
     decided();
     long held = applier.heldNanos();

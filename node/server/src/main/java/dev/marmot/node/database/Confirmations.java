@@ -9,6 +9,7 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** Confirms that the next primary will have what the application has committed. Thread-safe. */
@@ -16,13 +17,19 @@ final class Confirmations {
   private final Replicator replicator;
   private final SqliteReplicaStore store;
   private final WaitingClients clients;
+  private final LongFunction<CompletableFuture<Long>> shareConflicts;
   private final SharedFlush shared;
   private volatile Supplier<Optional<CompletableFuture<?>>> comparison = Optional::empty;
 
-  Confirmations(Replicator replicator, SqliteReplicaStore store, WaitingClients clients) {
+  Confirmations(
+      Replicator replicator,
+      SqliteReplicaStore store,
+      WaitingClients clients,
+      LongFunction<CompletableFuture<Long>> shareConflicts) {
     this.replicator = replicator;
     this.store = store;
     this.clients = clients;
+    this.shareConflicts = shareConflicts;
     this.shared =
         new SharedFlush(store::stamp, replicator::order, () -> replicator.state().position());
   }
@@ -73,7 +80,7 @@ final class Confirmations {
                 comparison
                     .get()
                     .map(compared -> compared.thenCompose(done -> flush(receipt)))
-                    .orElseGet(() -> CompletableFuture.completedFuture(position)));
+                    .orElseGet(() -> shareConflicts.apply(position)));
   }
 
   private long unlessOversized(Optional<OversizedWrite> before, long position) {

@@ -1,16 +1,20 @@
 package dev.marmot.node.database;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.peer.ConflictSharing;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.proto.v1.KnownLife;
+import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.db.WaitingClients;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +36,7 @@ public final class DatabaseReplica implements WritableReplica {
   private final int self;
   private final Replicator replicator;
   private final SqliteReplicaStore store;
+  private final ConflictSharing conflicts;
   private final Confirmations confirmations;
 
   private volatile boolean caughtUp;
@@ -40,11 +45,18 @@ public final class DatabaseReplica implements WritableReplica {
   private volatile long appliedAt = Lease.now();
   private volatile long applied;
 
-  public DatabaseReplica(NodeConfig config, Replicator replicator, SqliteReplicaStore store) {
+  public DatabaseReplica(
+      NodeConfig config,
+      Replicator replicator,
+      SqliteReplicaStore store,
+      ConflictSharing conflicts) {
     this.self = config.self().value();
     this.replicator = replicator;
     this.store = store;
-    this.confirmations = new Confirmations(replicator, store, WaitingClients.of(config.database()));
+    this.conflicts = conflicts;
+    this.confirmations =
+        new Confirmations(
+            replicator, store, WaitingClients.of(config.database()), this::shareConflicts);
   }
 
   /**
@@ -68,7 +80,21 @@ public final class DatabaseReplica implements WritableReplica {
 
   @Override
   public CompletionStage<Long> flush() {
-    return replicator.flush();
+    return replicator.flush().thenCompose(this::shareConflicts);
+  }
+
+  @Override
+  public CompletionStage<Long> flush(List<NodeId> receivers, Duration timeout) {
+    return replicator
+        .flush()
+        .thenCompose(position -> conflicts.with(receivers, timeout).thenApply(shared -> position));
+  }
+
+  /** The writes of a primary lose no conflicts. */
+  private CompletableFuture<Long> shareConflicts(long position) {
+    return term().hasPrimary()
+        ? CompletableFuture.completedFuture(position)
+        : conflicts.withMajority().thenApply(shared -> position);
   }
 
   @Override

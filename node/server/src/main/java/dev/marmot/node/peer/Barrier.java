@@ -40,7 +40,8 @@ public final class Barrier {
     List<CompletableFuture<Long>> flushed = new ArrayList<>();
     CompletableFuture<Long> own = new CompletableFuture<>();
     for (Member member : raft.servers()) {
-      CompletableFuture<Long> flush = named(member, PeerCalls.flush(raft, member.id(), timeout));
+      CompletableFuture<Long> flush =
+          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout));
       flushed.add(flush);
       if (member.id().equals(self)) {
         own = flush;
@@ -54,6 +55,13 @@ public final class Barrier {
                     .reached(everything)
                     .orTimeout(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS)
                     .thenCombine(onOthers(mine.join(), deadline), (reached, unused) -> everything));
+  }
+
+  /** Who must have a node's conflict log. Only the links of this node are needed for that. */
+  private List<NodeId> receivers(NodeId node) {
+    return node.equals(self)
+        ? raft.servers().stream().map(Member::id).filter(id -> !id.equals(self)).toList()
+        : List.of(self);
   }
 
   private CompletableFuture<Long> onOthers(long position, long deadline) {

@@ -1,19 +1,12 @@
 package dev.marmot.node.peer;
 
-import com.google.protobuf.MessageLite;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.ConflictHeadsReply;
 import dev.marmot.proto.v1.ConflictHeadsRequest;
-import dev.marmot.proto.v1.ConflictImage;
-import dev.marmot.proto.v1.ConflictImagesReply;
-import dev.marmot.proto.v1.ConflictImagesRequest;
 import dev.marmot.proto.v1.OldestBase;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.kept.RemovedRow;
@@ -22,8 +15,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -38,7 +31,6 @@ import org.slf4j.LoggerFactory;
 public final class ConflictExchange implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ConflictExchange.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** When nothing was ordered in so many rounds, only one in so many asks. */
   private static final int STILL_ROUNDS = 5;
@@ -55,6 +47,7 @@ public final class ConflictExchange implements AutoCloseable {
   private final Replicator replicator;
   private final Map<NodeId, Place> places = new HashMap<>();
   private final Map<NodeId, Place> ledgers = new HashMap<>();
+  private final ConflictFetcher fetcher;
   private final PeerRounds rounds;
   private final NodeId self;
   private final OwnBase ownBase;
@@ -76,6 +69,7 @@ public final class ConflictExchange implements AutoCloseable {
     this.self = self;
     this.ownBase = new OwnBase(store);
     this.replicator = replicator;
+    this.fetcher = new ConflictFetcher(raft, store, replicator);
     this.rounds = new PeerRounds(self, "conflicts", EVERY);
   }
 
@@ -133,7 +127,7 @@ public final class ConflictExchange implements AutoCloseable {
       Place place = places.getOrDefault(node, new Place(0, 0));
       Place ledger = ledgers.getOrDefault(node, new Place(0, 0));
       ConflictHeadsReply reply =
-          call(
+          fetcher.call(
               node,
               ConflictCalls.HEADS,
               ConflictHeadsRequest.newBuilder()
@@ -145,16 +139,9 @@ public final class ConflictExchange implements AutoCloseable {
         places.remove(node); // another file: its log is read from the beginning
         continue;
       }
-      List<ConflictHead> heads = ConflictCalls.heads(reply);
-      if (!heads.isEmpty()) {
-        List<ConflictHead> lacking = store.kept().lackingConflicts(heads);
-        if (!lacking.isEmpty()) {
-          store.kept().removedRows().await(reply.getOldestBase().getPosition());
-        }
-        learn(node, lacking);
-        places.put(node, new Place(reply.getFile(), heads.get(heads.size() - 1).id()));
-      }
-      if (!learnRemoved(node, ledger, reply) && heads.isEmpty()) {
+      OptionalLong last = fetcher.page(node, reply);
+      last.ifPresent(id -> places.put(node, new Place(reply.getFile(), id)));
+      if (!learnRemoved(node, ledger, reply) && last.isEmpty()) {
         return;
       }
     }
@@ -172,43 +159,6 @@ public final class ConflictExchange implements AutoCloseable {
       ledgers.put(node, new Place(reply.getLedger(), rows.get(rows.size() - 1).entry().id()));
     }
     return !rows.isEmpty();
-  }
-
-  private void learn(NodeId node, List<ConflictHead> lacking)
-      throws InterruptedException, ExecutionException, TimeoutException {
-    List<Long> ids = lacking.stream().map(ConflictHead::id).toList();
-    while (!ids.isEmpty()) {
-      ConflictImagesReply reply =
-          call(
-              node,
-              ConflictCalls.IMAGES,
-              ConflictImagesRequest.newBuilder().addAllIds(ids).build());
-      if (reply.getConflictsCount() == 0) {
-        return; // they are gone there, too
-      }
-      List<Conflict> conflicts =
-          store
-              .kept()
-              .unknownConflicts(
-                  reply.getConflictsList().stream().map(ConflictCalls::conflict).toList());
-      if (!conflicts.isEmpty()) {
-        var unused =
-            replicator
-                .learn(conflicts)
-                .toCompletableFuture()
-                .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-      }
-      long last = reply.getConflictsList().stream().mapToLong(ConflictImage::getId).max().orElse(0);
-      ids = ids.stream().filter(id -> id > last).toList();
-    }
-  }
-
-  private <Q extends MessageLite, R extends MessageLite> R call(
-      NodeId node, PeerMethod<Q, R> method, Q request)
-      throws InterruptedException, ExecutionException, TimeoutException {
-    return method
-        .call(raft.to(node), request, TIMEOUT)
-        .get(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   @Override

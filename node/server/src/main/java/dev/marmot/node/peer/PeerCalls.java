@@ -18,6 +18,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +63,11 @@ public final class PeerCalls {
         helloHandler(identity, standing, introduced, format),
         FLUSH.by(
             request ->
-                replica.flush().thenApply(at -> FlushReply.newBuilder().setPosition(at).build())),
+                replica
+                    .flush(
+                        request.getReceiversList().stream().map(NodeId::new).toList(),
+                        Duration.ofMillis(request.getTimeoutMillis()))
+                    .thenApply(at -> FlushReply.newBuilder().setPosition(at).build())),
         AWAIT.by(
             request ->
                 replica
@@ -120,11 +125,19 @@ public final class PeerCalls {
     return HELLO.call(raft.to(to), request, timeout);
   }
 
-  /** Has another node's committed changes ordered; answers where that ended. */
-  public static CompletableFuture<Long> flush(RaftNode raft, NodeId to, Duration timeout) {
-    return FLUSH
-        .call(raft.to(to), FlushRequest.getDefaultInstance(), timeout)
-        .thenApply(FlushReply::getPosition);
+  /**
+   * Has another node's committed changes ordered; answers where that ended.
+   *
+   * @param receivers the nodes that must also have its conflict log
+   */
+  public static CompletableFuture<Long> flush(
+      RaftNode raft, NodeId to, List<NodeId> receivers, Duration timeout) {
+    FlushRequest request =
+        FlushRequest.newBuilder()
+            .addAllReceivers(receivers.stream().map(NodeId::value).toList())
+            .setTimeoutMillis(timeout.toMillis())
+            .build();
+    return FLUSH.call(raft.to(to), request, timeout).thenApply(FlushReply::getPosition);
   }
 
   /** Answers when another node's file stands at a position. */

@@ -1,6 +1,9 @@
 package dev.marmot.node.replica;
 
 import dev.marmot.proto.v1.KnownLife;
+import dev.marmot.raft.NodeId;
+import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -20,6 +23,11 @@ public interface Replica {
 
   /** Completes with a position once this node's writes so far are in the order log. */
   CompletionStage<Long> flush();
+
+  /** The same, and these nodes have the writes that went to the conflict log instead. */
+  default CompletionStage<Long> flush(List<NodeId> receivers, Duration timeout) {
+    return flush();
+  }
 
   /** The nodes that may never return. */
   Set<Integer> removed();

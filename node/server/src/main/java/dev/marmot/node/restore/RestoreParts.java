@@ -11,6 +11,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -45,7 +46,7 @@ public record RestoreParts(
   long catchUp(Set<NodeId> servers, LongWork.Task task) {
     task.step("waiting for the last writes");
     servers.stream()
-        .map(node -> PeerCalls.flush(raft, node, CATCH_UP))
+        .map(node -> PeerCalls.flush(raft, node, List.of(), CATCH_UP))
         .toList()
         .forEach(task::await);
     long position = task.await(new Removal(raft).mark().toCompletableFuture());

@@ -20,7 +20,6 @@ import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;
-import dev.marmot.sqlite.FileInDoubtException;
 import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,7 +147,7 @@ public final class NodeControl implements ServerControl {
 
   @Override
   public CompletionStage<Long> flush() {
-    return node.replicator().flush();
+    return node.replica().flush();
   }
 
   /** The members as the status lists them. */
@@ -160,20 +159,11 @@ public final class NodeControl implements ServerControl {
   @Override
   public String metrics() {
     meters.feed(feed.status());
-    fromFile(() -> node.store().kept().loggedConflicts()).ifPresent(meters::loggedConflicts);
+    health.fromFile(() -> node.store().kept().loggedConflicts()).ifPresent(meters::loggedConflicts);
     return meters.scrape(
         status.status(StatusRequest.getDefaultInstance()),
         shards.show(ShardsRequest.getDefaultInstance()),
-        fromFile(() -> node.store().kept().conflictReasons()).orElse(Map.of()));
-  }
-
-  /** Empty if the file is in doubt, which this very query may be the first to notice. */
-  private <T> Optional<T> fromFile(Supplier<T> query) {
-    try {
-      return node.store().doubt().isPresent() ? Optional.empty() : Optional.of(query.get());
-    } catch (FileInDoubtException e) {
-      return Optional.empty(); // readiness and the status report it
-    }
+        health.fromFile(() -> node.store().kept().conflictReasons()).orElse(Map.of()));
   }
 
   @Override
@@ -185,7 +175,9 @@ public final class NodeControl implements ServerControl {
   public Readiness readiness() {
     // Before the reasons, so that these include what reading the file has revealed.
     List<String> warnings =
-        fromFile(() -> Stream.concat(held.warnings().stream(), health.standing().stream()).toList())
+        health
+            .fromFile(
+                () -> Stream.concat(held.warnings().stream(), health.standing().stream()).toList())
             .orElse(List.of());
     List<String> reasons = new ArrayList<>(health.reasons());
     node.served().obstacle().ifPresent(reasons::add);

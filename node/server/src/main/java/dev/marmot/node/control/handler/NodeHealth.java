@@ -285,11 +285,19 @@ public final class NodeHealth implements AutoCloseable {
 
   /** What lasts, and is no reason not to be ready. */
   List<String> standing() {
+    return fromFile(
+            () ->
+                Stream.concat(standing.get().stream(), PrimaryHandler.warnings(node).stream())
+                    .toList())
+        .orElse(List.of());
+  }
+
+  /** Empty if the file is in doubt, which this very query may be the first to notice. */
+  <T> Optional<T> fromFile(Supplier<T> query) {
     try {
-      return Stream.concat(standing.get().stream(), PrimaryHandler.warnings(node).stream())
-          .toList();
+      return node.store().doubt().isPresent() ? Optional.empty() : Optional.of(query.get());
     } catch (FileInDoubtException e) {
-      return List.of(); // the reasons tell it
+      return Optional.empty(); // readiness and the status report it
     }
   }
 

@@ -9,6 +9,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -101,7 +102,7 @@ final class RemoveHandler {
   }
 
   private CompletionStage<Boolean> flushThenRemove(NodeId node, boolean force) {
-    return PeerCalls.flush(raft, node, FLUSH)
+    return PeerCalls.flush(raft, node, List.of(self), FLUSH)
         .handle(
             (position, failure) -> {
               if (failure != null) {

@@ -1,0 +1,125 @@
+package dev.marmot.node.peer;
+
+import com.google.protobuf.Empty;
+import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.peer.ConflictWaiters.LogEnd;
+import dev.marmot.node.peer.ConflictWaiters.Receivers;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.FetchConflictsRequest;
+import dev.marmot.raft.JobThread;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerHandler;
+import dev.marmot.raft.PeerMethod;
+import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Has other nodes fetch this node's conflict log, which holds the only copy of a write that lost
+ * before it was sent (docs/internals/conflicts.md#confirmation). Thread-safe.
+ */
+public final class ConflictSharing implements AutoCloseable {
+  private static final PeerMethod<FetchConflictsRequest, Empty> FETCH =
+      new PeerMethod<>("fetch-conflicts", FetchConflictsRequest.parser(), Empty.parser());
+  private static final Duration CALL = Duration.ofSeconds(5);
+  private static final Duration MAJORITY = Duration.ofMinutes(1);
+
+  private final NodeId self;
+  private final SqliteReplicaStore store;
+  private final ClusterFormat format;
+  private final CompletableFuture<RaftNode> raft;
+  private final CompletableFuture<PeerWatch> peers;
+  private final ConflictWaiters waiters;
+  private final ExecutorService fetches;
+
+  /** Raft and the peers are there by the time that the node replicates. */
+  public ConflictSharing(
+      NodeId self,
+      SqliteReplicaStore store,
+      ClusterFormat format,
+      CompletableFuture<RaftNode> raft,
+      CompletableFuture<PeerWatch> peers) {
+    this.self = self;
+    this.store = store;
+    this.format = format;
+    this.raft = raft;
+    this.peers = peers;
+    this.fetches = JobThread.pool(self + "-fetch");
+    this.waiters =
+        new ConflictWaiters(
+            self, () -> new LogEnd(store.state().file(), store.kept().newestConflict()), this::ask);
+  }
+
+  /** Completes when all these nodes have the entries so far. */
+  public CompletableFuture<Void> with(List<NodeId> nodes, Duration timeout) {
+    return share(new Receivers(nodes, nodes.size(), node -> false), timeout);
+  }
+
+  /**
+   * Completes when as many servers have them as make a quorum, or all that are up: a quorum may
+   * include a witness, which has no conflict log.
+   */
+  public CompletableFuture<Void> withMajority() {
+    return raft.thenCombine(peers, this::majority).thenCompose(nodes -> share(nodes, MAJORITY));
+  }
+
+  private Receivers majority(RaftNode cluster, PeerWatch watch) {
+    return new Receivers(
+        cluster.servers().stream().map(Member::id).filter(id -> !id.equals(self)).toList(),
+        (cluster.members().size() - cluster.nonVoters().size()) / 2,
+        node -> watch.peer(node).filter(PeerWatch.Peer::isReplicating).isEmpty());
+  }
+
+  private CompletableFuture<Void> share(Receivers receivers, Duration timeout) {
+    return receivers.nodes().isEmpty() || !format.allows(WireFeature.FETCH_CONFLICTS)
+        ? CompletableFuture.allOf()
+        : waiters.share(receivers, timeout);
+  }
+
+  private CompletableFuture<Empty> ask(NodeId node, long after, long upTo) {
+    FetchConflictsRequest request =
+        FetchConflictsRequest.newBuilder()
+            .setNode(self.value())
+            .setAfter(after)
+            .setUpTo(upTo)
+            .build();
+    return raft.thenCompose(cluster -> FETCH.call(cluster.to(node), request, CALL));
+  }
+
+  /** What this node answers. */
+  public Map<String, PeerHandler> handlers(Replicator replicator) {
+    return Map.ofEntries(
+        FETCH.by(
+            request ->
+                raft.thenApplyAsync(
+                    cluster -> fetch(new ConflictFetcher(cluster, store, replicator), request),
+                    fetches)));
+  }
+
+  private static Empty fetch(ConflictFetcher fetcher, FetchConflictsRequest request) {
+    try {
+      fetcher.range(new NodeId(request.getNode()), request.getAfter(), request.getUpTo());
+      return Empty.getDefaultInstance();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CompletionException(e);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new CompletionException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    waiters.close();
+    fetches.shutdownNow();
+  }
+}

@@ -1,0 +1,114 @@
+package dev.marmot.node.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.node.peer.ConflictWaiters.LogEnd;
+import dev.marmot.node.peer.ConflictWaiters.Receivers;
+import dev.marmot.raft.NodeId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** When entries of the conflict log count as confirmed. */
+class ConflictWaitersTest {
+  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final NodeId TWO = new NodeId(2);
+  private static final NodeId THREE = new NodeId(3);
+  private static final Receivers ONLY_TWO = new Receivers(List.of(TWO), 1, node -> false);
+
+  private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
+  private volatile LogEnd end = new LogEnd(1, 5);
+  private final ConflictWaiters waiters =
+      new ConflictWaiters(
+          new NodeId(1),
+          () -> end,
+          (node, after, upTo) -> {
+            Call call = new Call(node, after, upTo, new CompletableFuture<>());
+            calls.add(call);
+            return call.reply();
+          });
+
+  private record Call(NodeId node, long after, long upTo, CompletableFuture<Void> reply) {}
+
+  @AfterEach
+  void close() {
+    waiters.close();
+  }
+
+  private CompletableFuture<Void> expect(NodeId node, long after, long upTo) throws Exception {
+    Call call = Objects.requireNonNull(calls.poll(SOON.toSeconds(), TimeUnit.SECONDS));
+    assertThat(call).isEqualTo(new Call(node, after, upTo, call.reply()));
+    return call.reply();
+  }
+
+  @Test
+  void entryLoggedDuringACall_needsAnother_andConfirmedOnesNone() throws Exception {
+    CompletableFuture<Void> first = waiters.share(ONLY_TWO, SOON);
+    CompletableFuture<Void> reply = expect(TWO, 0, 5);
+    end = new LogEnd(1, 6);
+    CompletableFuture<Void> second = waiters.share(ONLY_TWO, SOON);
+    reply.complete(null);
+    reply = expect(TWO, 5, 6);
+    assertThat(first).succeedsWithin(SOON);
+    assertThat(second).isNotDone();
+
+    reply.complete(null);
+    assertThat(second).succeedsWithin(SOON);
+    assertThat(waiters.share(ONLY_TWO, SOON)).succeedsWithin(SOON);
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void anotherFile_isFetchedFromItsBeginning() throws Exception {
+    for (int file = 1; file <= 2; file++) {
+      end = new LogEnd(file, 5);
+      CompletableFuture<Void> shared = waiters.share(ONLY_TWO, SOON);
+      expect(TWO, 0, 5).complete(null);
+      assertThat(shared).succeedsWithin(SOON);
+    }
+  }
+
+  @Test
+  void majority_retriesAFailure_andDoesNotWaitForTheRest() throws Exception {
+    CompletableFuture<Void> shared =
+        waiters.share(new Receivers(List.of(TWO, THREE), 1, node -> false), SOON);
+    expect(TWO, 0, 5).completeExceptionally(new IOException("refused"));
+    var unused = expect(THREE, 0, 5);
+    CompletableFuture<Void> retry = expect(TWO, 0, 5);
+    assertThat(shared).isNotDone();
+
+    retry.complete(null);
+    assertThat(shared).succeedsWithin(SOON);
+  }
+
+  @Test
+  void serverThatSeemsDown_isTriedOnceForNewEntries() throws Exception {
+    Receivers down = new Receivers(List.of(TWO), 1, node -> true);
+    for (int id = 5; id <= 6; id++) {
+      end = new LogEnd(1, id);
+      CompletableFuture<Void> shared = waiters.share(down, SOON);
+      CompletableFuture<Void> reply = expect(TWO, 0, id);
+      assertThat(shared).isNotDone();
+
+      reply.completeExceptionally(new IOException("refused"));
+      assertThat(shared).succeedsWithin(SOON);
+      assertThat(waiters.share(down, SOON)).succeedsWithin(SOON);
+    }
+  }
+
+  @Test
+  void noAnswer_timesOut() {
+    assertThat(waiters.share(ONLY_TWO, Duration.ofMillis(1)))
+        .failsWithin(SOON)
+        .withThrowableThat()
+        .withCauseInstanceOf(TimeoutException.class);
+  }
+}
