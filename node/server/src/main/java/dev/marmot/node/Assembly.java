@@ -115,9 +115,12 @@ final class Assembly {
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
-    retain(store, directory);
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
     ClusterFormat format = new ClusterFormat(identity.getFormat(), directory::format);
+    LateParts late = new LateParts();
+    ConflictSharing sharing =
+        parts.add(new ConflictSharing(self, store, format, late.raft(), late.peers()));
+    retain(store, directory, sharing);
     Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(new VerifyReadings(self.value(), store));
@@ -128,10 +131,7 @@ final class Assembly {
     FirstStart first =
         new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
-    LateParts late = new LateParts();
     Meters meters = meters(replicator, late);
-    ConflictSharing sharing =
-        parts.add(new ConflictSharing(self, store, format, late.raft(), late.peers()));
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings = settings(store, format);
@@ -187,10 +187,11 @@ final class Assembly {
     }
   }
 
-  private void retain(SqliteReplicaStore store, NodeDirectory directory) throws IOException {
+  private void retain(SqliteReplicaStore store, NodeDirectory directory, ConflictSharing sharing)
+      throws IOException {
     ConflictRetention retention =
         store.kept().archiveConflicts(directory.conflicts(), config.retained()::conflictBytes);
-    parts.add(new ConflictArchiver(self, retention)).start();
+    parts.add(new ConflictArchiver(self, retention, sharing)).start();
     store.kept().keepWritersAfter(-1); // until the members have reported what they need
   }
 

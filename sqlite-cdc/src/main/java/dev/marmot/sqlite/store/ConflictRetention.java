@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -84,14 +85,15 @@ public final class ConflictRetention {
    * Removes one batch of entries from a table that is over its limit, and checks the archive's
    * size. A failure becomes a warning and leaves the entries in the table.
    *
+   * @param shared whether other nodes have the entries up to an id; they cannot read the archive
    * @return whether a batch was read or removed, so that more may be due
    */
-  public synchronized boolean step() {
+  public synchronized boolean step(LongPredicate shared) {
     if (removedRows.step()) {
       return true;
     }
     try {
-      boolean removed = removeBatch();
+      boolean removed = removeBatch(shared);
       rotate();
       failure = Optional.empty();
       return removed;
@@ -110,7 +112,7 @@ public final class ConflictRetention {
     }
   }
 
-  private boolean removeBatch() throws IOException, SQLException {
+  private boolean removeBatch(LongPredicate shared) throws IOException, SQLException {
     int limit = options.conflictRows().getAsInt();
     List<ConflictRow> rows =
         status.get().read("read the conflict log", in -> ConflictEviction.next(in, limit, BATCH));
@@ -121,6 +123,9 @@ public final class ConflictRetention {
     ConflictHead last = rows.get(rows.size() - 1).head();
     boolean noise = ConflictEviction.NOISE.contains(last.reason());
     if (!noise) {
+      if (!shared.test(rows.stream().mapToLong(row -> row.head().id()).max().orElseThrow())) {
+        return false;
+      }
       removedRows.scanAll();
       archive.append(rows, maxBytes.getAsLong() / SEGMENTS);
     }

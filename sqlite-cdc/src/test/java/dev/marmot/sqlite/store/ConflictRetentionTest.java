@@ -35,6 +35,7 @@ final class ConflictRetentionTest {
   private ConflictRetention retention;
   private RowImage row;
   private Instant now = Instant.EPOCH;
+  private long sharedUpTo = Long.MAX_VALUE;
   private long maxBytes = 1 << 20;
 
   @BeforeEach
@@ -82,7 +83,7 @@ final class ConflictRetentionTest {
   }
 
   private void trim() {
-    while (retention.step()) {
+    while (retention.step(id -> id <= sharedUpTo)) {
       assertThat(table()).hasSizeGreaterThanOrEqualTo(3);
     }
   }
@@ -97,6 +98,18 @@ final class ConflictRetentionTest {
     List<Long> positions = new ArrayList<>();
     store.kept().archivedConflicts(0, entry -> positions.add(entry.conflict().position()));
     return positions;
+  }
+
+  @Test
+  void lostRowsStayInTheTable_untilOtherNodesHaveThem() {
+    log(Reason.DELETED, 2, 1, 3, 4, 5);
+    sharedUpTo = 1;
+    trim();
+    assertThat(table()).hasSize(5);
+
+    sharedUpTo = 2;
+    trim();
+    assertThat(archive()).containsExactly(1L, 2L);
   }
 
   @Test
@@ -155,7 +168,7 @@ final class ConflictRetentionTest {
   void stopBetweenArchivingAndDeleting_leavesEachEntryOnce() throws SQLException {
     log(Reason.OVERWRITTEN, 1, 2, 3, 4, 5);
     run("BEGIN IMMEDIATE");
-    assertThat(retention.step()).isFalse();
+    assertThat(retention.step(id -> id <= sharedUpTo)).isFalse();
     run("ROLLBACK");
     restart();
     assertThat(table()).hasSize(5);

@@ -17,7 +17,6 @@ final class Confirmations {
   private final Replicator replicator;
   private final SqliteReplicaStore store;
   private final WaitingClients clients;
-  private final LongFunction<CompletableFuture<Long>> shareConflicts;
   private final SharedFlush shared;
   private volatile Supplier<Optional<CompletableFuture<?>>> comparison = Optional::empty;
 
@@ -29,9 +28,11 @@ final class Confirmations {
     this.replicator = replicator;
     this.store = store;
     this.clients = clients;
-    this.shareConflicts = shareConflicts;
     this.shared =
-        new SharedFlush(store::stamp, replicator::order, () -> replicator.state().position());
+        new SharedFlush(
+            store::stamp,
+            receipt -> replicator.order(receipt).thenCompose(shareConflicts::apply),
+            () -> replicator.state().position());
   }
 
   void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
@@ -80,7 +81,7 @@ final class Confirmations {
                 comparison
                     .get()
                     .map(compared -> compared.thenCompose(done -> flush(receipt)))
-                    .orElseGet(() -> shareConflicts.apply(position)));
+                    .orElseGet(() -> CompletableFuture.completedFuture(position)));
   }
 
   private long unlessOversized(Optional<OversizedWrite> before, long position) {

@@ -18,11 +18,13 @@ public final class ConflictArchiver implements AutoCloseable {
   private static final Duration BUSY = Duration.ofMillis(20);
 
   private final ConflictRetention retention;
+  private final ConflictSharing sharing;
   private final ScheduledExecutorService thread;
   private Duration pause = IDLE;
 
-  public ConflictArchiver(NodeId self, ConflictRetention retention) {
+  public ConflictArchiver(NodeId self, ConflictRetention retention, ConflictSharing sharing) {
     this.retention = retention;
+    this.sharing = sharing;
     this.thread = JobThread.open(self + "-conflict-archive");
   }
 
@@ -33,7 +35,7 @@ public final class ConflictArchiver implements AutoCloseable {
   private void round() {
     pause = IDLE; // also after a failure
     try {
-      pause = retention.step() ? BUSY : IDLE;
+      pause = retention.step(sharing::isShared) ? BUSY : IDLE;
     } catch (FileInDoubtException e) {
       log.atDebug().setCause(e).log("conflicts not archived"); // readiness reports the file
     }

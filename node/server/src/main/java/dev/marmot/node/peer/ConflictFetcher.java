@@ -24,17 +24,14 @@ import java.util.concurrent.TimeoutException;
 record ConflictFetcher(RaftNode raft, SqliteReplicaStore store, Replicator replicator) {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** Returns when the entries in a range of that node's ids are logged here. */
-  void range(NodeId node, long after, long upTo)
+  /** Fetches one page after an id of that node; returns the id of its last entry, if any. */
+  OptionalLong page(NodeId node, long after)
       throws InterruptedException, ExecutionException, TimeoutException {
-    long read = after;
-    while (read < upTo) {
-      ConflictHeadsRequest request = ConflictHeadsRequest.newBuilder().setAfter(read).build();
-      read = page(node, call(node, ConflictCalls.HEADS, request)).orElse(upTo);
-    }
+    ConflictHeadsRequest request = ConflictHeadsRequest.newBuilder().setAfter(after).build();
+    return page(node, call(node, ConflictCalls.HEADS, request));
   }
 
-  /** Fetches the entries that a reply names; returns the id of the last, if it names any. */
+  /** The same for the entries that a reply names. */
   OptionalLong page(NodeId node, ConflictHeadsReply reply)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<ConflictHead> heads = ConflictCalls.heads(reply);

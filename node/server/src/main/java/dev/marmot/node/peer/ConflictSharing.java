@@ -1,11 +1,11 @@
 package dev.marmot.node.peer;
 
-import com.google.protobuf.Empty;
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.peer.ConflictWaiters.LogEnd;
 import dev.marmot.node.peer.ConflictWaiters.Receivers;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.FetchConflictsReply;
 import dev.marmot.proto.v1.FetchConflictsRequest;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
@@ -28,8 +28,9 @@ import java.util.concurrent.TimeoutException;
  * before it was sent (docs/internals/conflicts.md#confirmation). Thread-safe.
  */
 public final class ConflictSharing implements AutoCloseable {
-  private static final PeerMethod<FetchConflictsRequest, Empty> FETCH =
-      new PeerMethod<>("fetch-conflicts", FetchConflictsRequest.parser(), Empty.parser());
+  private static final PeerMethod<FetchConflictsRequest, FetchConflictsReply> FETCH =
+      new PeerMethod<>(
+          "fetch-conflicts", FetchConflictsRequest.parser(), FetchConflictsReply.parser());
   private static final Duration CALL = Duration.ofSeconds(5);
   private static final Duration MAJORITY = Duration.ofMinutes(1);
 
@@ -40,6 +41,7 @@ public final class ConflictSharing implements AutoCloseable {
   private final CompletableFuture<PeerWatch> peers;
   private final ConflictWaiters waiters;
   private final ExecutorService fetches;
+  private volatile LogEnd shared = new LogEnd(0, 0);
 
   /** Raft and the peers are there by the time that the node replicates. */
   public ConflictSharing(
@@ -54,9 +56,7 @@ public final class ConflictSharing implements AutoCloseable {
     this.raft = raft;
     this.peers = peers;
     this.fetches = JobThread.pool(self + "-fetch");
-    this.waiters =
-        new ConflictWaiters(
-            self, () -> new LogEnd(store.state().file(), store.kept().newestConflict()), this::ask);
+    this.waiters = new ConflictWaiters(self, this::logEnd, this::ask);
   }
 
   /** Completes when all these nodes have the entries so far. */
@@ -72,6 +72,21 @@ public final class ConflictSharing implements AutoCloseable {
     return raft.thenCombine(peers, this::majority).thenCompose(nodes -> share(nodes, MAJORITY));
   }
 
+  /** Whether {@link #withMajority} has covered an entry; if not, it is started. Never waits. */
+  boolean isShared(long id) {
+    LogEnd end = logEnd();
+    LogEnd known = shared;
+    if (known.file() == end.file() && id <= known.id()) {
+      return true;
+    }
+    var unused = withMajority().thenRun(() -> shared = end); // the caller asks again
+    return false;
+  }
+
+  private LogEnd logEnd() {
+    return new LogEnd(store.state().file(), store.kept().newestConflict());
+  }
+
   private Receivers majority(RaftNode cluster, PeerWatch watch) {
     return new Receivers(
         cluster.servers().stream().map(Member::id).filter(id -> !id.equals(self)).toList(),
@@ -85,14 +100,12 @@ public final class ConflictSharing implements AutoCloseable {
         : waiters.share(receivers, timeout);
   }
 
-  private CompletableFuture<Empty> ask(NodeId node, long after, long upTo) {
+  private CompletableFuture<Long> ask(NodeId node, long after, long upTo) {
     FetchConflictsRequest request =
-        FetchConflictsRequest.newBuilder()
-            .setNode(self.value())
-            .setAfter(after)
-            .setUpTo(upTo)
-            .build();
-    return raft.thenCompose(cluster -> FETCH.call(cluster.to(node), request, CALL));
+        FetchConflictsRequest.newBuilder().setNode(self.value()).setAfter(after).build();
+
+    return raft.thenCompose(cluster -> FETCH.call(cluster.to(node), request, CALL))
+        .thenApply(reply -> reply.hasLast() ? reply.getLast() : upTo);
   }
 
   /** What this node answers. */
@@ -105,10 +118,11 @@ public final class ConflictSharing implements AutoCloseable {
                     fetches)));
   }
 
-  private static Empty fetch(ConflictFetcher fetcher, FetchConflictsRequest request) {
+  private static FetchConflictsReply fetch(ConflictFetcher fetcher, FetchConflictsRequest request) {
     try {
-      fetcher.range(new NodeId(request.getNode()), request.getAfter(), request.getUpTo());
-      return Empty.getDefaultInstance();
+      FetchConflictsReply.Builder reply = FetchConflictsReply.newBuilder();
+      fetcher.page(new NodeId(request.getNode()), request.getAfter()).ifPresent(reply::setLast);
+      return reply.build();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CompletionException(e);

@@ -36,10 +36,12 @@ final class ConflictWaiters implements AutoCloseable {
   /** The id of the newest entry, or 0, and the file that it belongs to. */
   record LogEnd(long file, long id) {}
 
-  /** Completes when another node has the entries in a range of ids. */
+  /**
+   * Has another node fetch one page of a range of ids; completes with the id that it has reached.
+   */
   @FunctionalInterface
   interface Fetch {
-    CompletableFuture<?> by(NodeId node, long after, long upTo);
+    CompletableFuture<Long> by(NodeId node, long after, long upTo);
   }
 
   /**
@@ -113,7 +115,9 @@ final class ConflictWaiters implements AutoCloseable {
       var unused =
           fetch
               .by(node, copy.confirmedUpTo, upTo)
-              .whenCompleteAsync((reply, failure) -> answered(copy, upTo, failure), thread);
+              .whenCompleteAsync(
+                  (reached, failure) -> answered(copy, failure == null ? reached : upTo, failure),
+                  thread);
       copy.asking = true;
     }
   }

@@ -36,14 +36,14 @@ class ConflictWaitersTest {
             return call.reply();
           });
 
-  private record Call(NodeId node, long after, long upTo, CompletableFuture<Void> reply) {}
+  private record Call(NodeId node, long after, long upTo, CompletableFuture<Long> reply) {}
 
   @AfterEach
   void close() {
     waiters.close();
   }
 
-  private CompletableFuture<Void> expect(NodeId node, long after, long upTo) throws Exception {
+  private CompletableFuture<Long> expect(NodeId node, long after, long upTo) throws Exception {
     Call call = Objects.requireNonNull(calls.poll(SOON.toSeconds(), TimeUnit.SECONDS));
     assertThat(call).isEqualTo(new Call(node, after, upTo, call.reply()));
     return call.reply();
@@ -52,26 +52,27 @@ class ConflictWaitersTest {
   @Test
   void entryLoggedDuringACall_needsAnother_andConfirmedOnesNone() throws Exception {
     CompletableFuture<Void> first = waiters.share(ONLY_TWO, SOON);
-    CompletableFuture<Void> reply = expect(TWO, 0, 5);
+    CompletableFuture<Long> reply = expect(TWO, 0, 5);
     end = new LogEnd(1, 6);
     CompletableFuture<Void> second = waiters.share(ONLY_TWO, SOON);
-    reply.complete(null);
+    reply.complete(5L);
     reply = expect(TWO, 5, 6);
     assertThat(first).succeedsWithin(SOON);
     assertThat(second).isNotDone();
 
-    reply.complete(null);
+    reply.complete(6L);
     assertThat(second).succeedsWithin(SOON);
     assertThat(waiters.share(ONLY_TWO, SOON)).succeedsWithin(SOON);
     assertThat(calls).isEmpty();
   }
 
   @Test
-  void anotherFile_isFetchedFromItsBeginning() throws Exception {
+  void anotherFile_isFetchedFromItsBeginning_pageByPage() throws Exception {
     for (int file = 1; file <= 2; file++) {
       end = new LogEnd(file, 5);
       CompletableFuture<Void> shared = waiters.share(ONLY_TWO, SOON);
-      expect(TWO, 0, 5).complete(null);
+      expect(TWO, 0, 5).complete(3L);
+      expect(TWO, 3, 5).complete(5L);
       assertThat(shared).succeedsWithin(SOON);
     }
   }
@@ -82,10 +83,10 @@ class ConflictWaitersTest {
         waiters.share(new Receivers(List.of(TWO, THREE), 1, node -> false), SOON);
     expect(TWO, 0, 5).completeExceptionally(new IOException("refused"));
     var unused = expect(THREE, 0, 5);
-    CompletableFuture<Void> retry = expect(TWO, 0, 5);
+    CompletableFuture<Long> retry = expect(TWO, 0, 5);
     assertThat(shared).isNotDone();
 
-    retry.complete(null);
+    retry.complete(5L);
     assertThat(shared).succeedsWithin(SOON);
   }
 
@@ -95,7 +96,7 @@ class ConflictWaitersTest {
     for (int id = 5; id <= 6; id++) {
       end = new LogEnd(1, id);
       CompletableFuture<Void> shared = waiters.share(down, SOON);
-      CompletableFuture<Void> reply = expect(TWO, 0, id);
+      CompletableFuture<Long> reply = expect(TWO, 0, id);
       assertThat(shared).isNotDone();
 
       reply.completeExceptionally(new IOException("refused"));
