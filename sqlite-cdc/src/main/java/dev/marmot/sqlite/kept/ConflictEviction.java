@@ -60,12 +60,14 @@ public final class ConflictEviction {
       return List.of();
     }
     for (String reason : NOISE) {
-      List<ConflictRow> noise = oldest(connection, "reason='" + reason + "'", excess);
+      // Where there is no noise, the index would visit all entries in random order.
+      List<ConflictRow> noise =
+          oldest(connection, "NOT INDEXED WHERE reason='" + reason + "'", excess);
       if (!noise.isEmpty()) {
         return noise;
       }
     }
-    return oldest(connection, "reason NOT IN ('" + String.join("','", NOISE) + "')", excess);
+    return oldest(connection, "WHERE reason NOT IN ('" + String.join("','", NOISE) + "')", excess);
   }
 
   /** The highest id stays: SQLite would assign it again, and readers that page by id skip it. */
@@ -76,7 +78,7 @@ public final class ConflictEviction {
     try (Query query =
         new Query(
             connection,
-            "SELECT %s,time,image FROM main.__marmot_conflict WHERE %s"
+            "SELECT %s,time,image FROM main.__marmot_conflict %s"
                     .formatted(ConflictLog.HEAD, condition)
                 + " AND id<(SELECT max(id) FROM main.__marmot_conflict)"
                 + " ORDER BY position,tbl,k LIMIT ?1")) {
