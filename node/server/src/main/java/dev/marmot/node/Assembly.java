@@ -22,6 +22,7 @@ import dev.marmot.node.peer.Barrier;
 import dev.marmot.node.peer.ConflictArchiver;
 import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
+import dev.marmot.node.peer.ConflictFetcher;
 import dev.marmot.node.peer.ConflictSharing;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
@@ -132,6 +133,7 @@ final class Assembly {
         new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     Meters meters = meters(replicator, late);
+    ConflictFetcher fetcher = parts.add(new ConflictFetcher(self, late.raft(), store, replicator));
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings = settings(store, format);
@@ -140,7 +142,7 @@ final class Assembly {
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft(), format);
     Availability availability = new Availability(config, parts, replica, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
-    addAll(handlers, late.rollCall(config, identity, store, dealer), sharing.handlers(replicator));
+    addAll(handlers, late.rollCall(config, identity, store, dealer), fetcher.handlers());
     RaftNode raft =
         openRaft(new ProtocolSettings(config, prepared).raft(directory, handlers), replicator);
     NodeMirror mirror =
@@ -161,7 +163,7 @@ final class Assembly {
     Opened opened =
         new Opened(
             directory, prepared, first, rows, readings, schemas, settings, feed, availability);
-    return serve(node, opened, late, meters);
+    return serve(node, opened, late, meters, fetcher);
   }
 
   private SettingsWatch settings(SqliteReplicaStore store, ClusterFormat format) {
@@ -208,7 +210,8 @@ final class Assembly {
       Availability availability) {}
 
   /** Builds and starts what needs the other nodes. */
-  private NodeControl serve(NodeParts node, Opened opened, LateParts late, Meters meters)
+  private NodeControl serve(
+      NodeParts node, Opened opened, LateParts late, Meters meters, ConflictFetcher fetcher)
       throws IOException {
     RaftNode raft = node.raft();
     Replicator replicator = node.replicator();
@@ -219,7 +222,8 @@ final class Assembly {
     Recovery recovery = recovery(node, directory);
     ReturningRows returning =
         parts.add(new ReturningRows(self, config.database(), directory, replicator, store));
-    ConflictExchange conflicts = parts.add(new ConflictExchange(raft, self, store, replicator));
+    ConflictExchange conflicts =
+        parts.add(new ConflictExchange(raft, self, store, replicator, fetcher));
     List<Supplier<Optional<String>>> obstacles = obstacles(node);
     obstacles.addAll(
         List.of(recovery::state, first::state, opened.rows()::state, returning::state));

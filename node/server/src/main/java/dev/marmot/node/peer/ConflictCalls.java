@@ -7,6 +7,8 @@ import dev.marmot.proto.v1.ConflictImage;
 import dev.marmot.proto.v1.ConflictImagesReply;
 import dev.marmot.proto.v1.ConflictImagesRequest;
 import dev.marmot.proto.v1.ConflictSummary;
+import dev.marmot.proto.v1.FetchConflictsReply;
+import dev.marmot.proto.v1.FetchConflictsRequest;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.sqlite.Conflict;
@@ -31,6 +33,9 @@ public final class ConflictCalls {
   static final PeerMethod<ConflictImagesRequest, ConflictImagesReply> IMAGES =
       new PeerMethod<>(
           "conflict-images", ConflictImagesRequest.parser(), ConflictImagesReply.parser());
+  static final PeerMethod<FetchConflictsRequest, FetchConflictsReply> FETCH =
+      new PeerMethod<>(
+          "fetch-conflicts", FetchConflictsRequest.parser(), FetchConflictsReply.parser());
 
   /** Heads in one answer. */
   static final int PAGE = 5_000;
@@ -53,6 +58,9 @@ public final class ConflictCalls {
         ConflictHeadsReply.newBuilder().setFile(store.state().file()).setOldestBase(base.get());
     for (ConflictHead head : store.kept().conflictHeads(request.getAfter(), PAGE)) {
       reply.addHeads(summary(head));
+    }
+    if (reply.getHeadsCount() > 0) {
+      store.sync(); // a power loss must not give these ids to other entries
     }
     RemovalReview removed = store.kept().removedRows();
     reply.setLedger(removed.identity());

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -45,8 +44,7 @@ public final class ConflictExchange implements AutoCloseable {
   private final RaftNode raft;
   private final SqliteReplicaStore store;
   private final Replicator replicator;
-  private final Map<NodeId, Place> places = new HashMap<>();
-  private final Map<NodeId, Place> ledgers = new HashMap<>();
+  private final Map<NodeId, ConflictId> ledgers = new HashMap<>();
   private final ConflictFetcher fetcher;
   private final PeerRounds rounds;
   private final NodeId self;
@@ -59,17 +57,18 @@ public final class ConflictExchange implements AutoCloseable {
   private long position;
   private long still;
 
-  /** Up to where another node's conflict log, or its list of removed rows, was read. */
-  private record Place(long file, long id) {}
-
   public ConflictExchange(
-      RaftNode raft, NodeId self, SqliteReplicaStore store, Replicator replicator) {
+      RaftNode raft,
+      NodeId self,
+      SqliteReplicaStore store,
+      Replicator replicator,
+      ConflictFetcher fetcher) {
     this.raft = raft;
     this.store = store;
     this.self = self;
     this.ownBase = new OwnBase(store);
     this.replicator = replicator;
-    this.fetcher = new ConflictFetcher(raft, store, replicator);
+    this.fetcher = fetcher;
     this.rounds = new PeerRounds(self, "conflicts", EVERY);
   }
 
@@ -124,31 +123,19 @@ public final class ConflictExchange implements AutoCloseable {
   /** Reads on in another node's log, to its end. */
   private void ask(NodeId node) throws InterruptedException, ExecutionException, TimeoutException {
     while (true) {
-      Place place = places.getOrDefault(node, new Place(0, 0));
-      Place ledger = ledgers.getOrDefault(node, new Place(0, 0));
+      ConflictId ledger = ledgers.getOrDefault(node, ConflictId.NONE);
       ConflictHeadsReply reply =
-          fetcher.call(
-              node,
-              ConflictCalls.HEADS,
-              ConflictHeadsRequest.newBuilder()
-                  .setAfter(place.id())
-                  .setRemovedAfter(ledger.id())
-                  .build());
+          fetcher.nextPage(
+              node, ConflictHeadsRequest.newBuilder().setRemovedAfter(ledger.id()).build());
       needed.reported(node, reply.hasOldestBase() ? reply.getOldestBase() : NO_HISTORY);
-      if (reply.getFile() != place.file() && place.id() != 0) {
-        places.remove(node); // another file: its log is read from the beginning
-        continue;
-      }
-      OptionalLong last = fetcher.page(node, reply);
-      last.ifPresent(id -> places.put(node, new Place(reply.getFile(), id)));
-      if (!learnRemoved(node, ledger, reply) && last.isEmpty()) {
+      if (!learnRemoved(node, ledger, reply) && reply.getHeadsCount() == 0) {
         return;
       }
     }
   }
 
   /** Returns whether the node's list of removed rows may have more. */
-  private boolean learnRemoved(NodeId node, Place asked, ConflictHeadsReply reply) {
+  private boolean learnRemoved(NodeId node, ConflictId asked, ConflictHeadsReply reply) {
     if (reply.getLedger() != asked.file() && asked.id() != 0) {
       ledgers.remove(node);
       return true;
@@ -156,7 +143,7 @@ public final class ConflictExchange implements AutoCloseable {
     List<RemovedRow> rows = ConflictCalls.removed(reply);
     if (!rows.isEmpty()) {
       store.kept().removedRows().learn(rows);
-      ledgers.put(node, new Place(reply.getLedger(), rows.get(rows.size() - 1).entry().id()));
+      ledgers.put(node, new ConflictId(reply.getLedger(), rows.get(rows.size() - 1).entry().id()));
     }
     return !rows.isEmpty();
   }

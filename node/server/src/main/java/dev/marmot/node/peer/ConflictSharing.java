@@ -2,35 +2,22 @@ package dev.marmot.node.peer;
 
 import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.format.WireFeature;
-import dev.marmot.node.peer.ConflictWaiters.LogEnd;
 import dev.marmot.node.peer.ConflictWaiters.Receivers;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.FetchConflictsReply;
 import dev.marmot.proto.v1.FetchConflictsRequest;
-import dev.marmot.raft.JobThread;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.raft.PeerHandler;
-import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Has other nodes fetch this node's conflict log, which holds the only copy of a write that lost
  * before it was sent (docs/internals/conflicts.md#confirmation). Thread-safe.
  */
 public final class ConflictSharing implements AutoCloseable {
-  private static final PeerMethod<FetchConflictsRequest, FetchConflictsReply> FETCH =
-      new PeerMethod<>(
-          "fetch-conflicts", FetchConflictsRequest.parser(), FetchConflictsReply.parser());
   private static final Duration CALL = Duration.ofSeconds(5);
   private static final Duration MAJORITY = Duration.ofMinutes(1);
 
@@ -40,8 +27,7 @@ public final class ConflictSharing implements AutoCloseable {
   private final CompletableFuture<RaftNode> raft;
   private final CompletableFuture<PeerWatch> peers;
   private final ConflictWaiters waiters;
-  private final ExecutorService fetches;
-  private volatile LogEnd shared = new LogEnd(0, 0);
+  private volatile ConflictId shared = ConflictId.NONE;
 
   /** Raft and the peers are there by the time that the node replicates. */
   public ConflictSharing(
@@ -55,7 +41,6 @@ public final class ConflictSharing implements AutoCloseable {
     this.format = format;
     this.raft = raft;
     this.peers = peers;
-    this.fetches = JobThread.pool(self + "-fetch");
     this.waiters = new ConflictWaiters(self, this::logEnd, this::ask);
   }
 
@@ -74,17 +59,16 @@ public final class ConflictSharing implements AutoCloseable {
 
   /** Whether {@link #withMajority} has covered an entry; if not, it is started. Never waits. */
   boolean isShared(long id) {
-    LogEnd end = logEnd();
-    LogEnd known = shared;
-    if (known.file() == end.file() && id <= known.id()) {
+    ConflictId end = logEnd();
+    if (shared.covers(new ConflictId(end.file(), id))) {
       return true;
     }
     var unused = withMajority().thenRun(() -> shared = end); // the caller asks again
     return false;
   }
 
-  private LogEnd logEnd() {
-    return new LogEnd(store.state().file(), store.kept().newestConflict());
+  private ConflictId logEnd() {
+    return new ConflictId(store.state().file(), store.kept().newestConflict());
   }
 
   private Receivers majority(RaftNode cluster, PeerWatch watch) {
@@ -100,40 +84,19 @@ public final class ConflictSharing implements AutoCloseable {
         : waiters.share(receivers, timeout);
   }
 
-  private CompletableFuture<Long> ask(NodeId node, long after, long upTo) {
+  private CompletableFuture<Long> ask(NodeId node, ConflictId wanted) {
     FetchConflictsRequest request =
-        FetchConflictsRequest.newBuilder().setNode(self.value()).setAfter(after).build();
-
-    return raft.thenCompose(cluster -> FETCH.call(cluster.to(node), request, CALL))
-        .thenApply(reply -> reply.hasLast() ? reply.getLast() : upTo);
-  }
-
-  /** What this node answers. */
-  public Map<String, PeerHandler> handlers(Replicator replicator) {
-    return Map.ofEntries(
-        FETCH.by(
-            request ->
-                raft.thenApplyAsync(
-                    cluster -> fetch(new ConflictFetcher(cluster, store, replicator), request),
-                    fetches)));
-  }
-
-  private static FetchConflictsReply fetch(ConflictFetcher fetcher, FetchConflictsRequest request) {
-    try {
-      FetchConflictsReply.Builder reply = FetchConflictsReply.newBuilder();
-      fetcher.page(new NodeId(request.getNode()), request.getAfter()).ifPresent(reply::setLast);
-      return reply.build();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CompletionException(e);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new CompletionException(e);
-    }
+        FetchConflictsRequest.newBuilder()
+            .setNode(self.value())
+            .setFile(wanted.file())
+            .setId(wanted.id())
+            .build();
+    return raft.thenCompose(cluster -> ConflictCalls.FETCH.call(cluster.to(node), request, CALL))
+        .thenApply(FetchConflictsReply::getReached);
   }
 
   @Override
   public void close() {
     waiters.close();
-    fetches.shutdownNow();
   }
 }

@@ -24,24 +24,19 @@ final class ConflictWaiters implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ConflictWaiters.class);
   private static final long RETRY_MILLIS = 200;
 
-  private final Supplier<LogEnd> logEnd;
+  private final Supplier<ConflictId> logEnd;
   private final Fetch fetch;
   private final ScheduledExecutorService thread;
 
   // Confined to the thread.
   private final Map<NodeId, Copy> copies = new HashMap<>();
   private final List<Waiter> waiters = new ArrayList<>();
-  private LogEnd end = new LogEnd(0, 0);
+  private ConflictId end = ConflictId.NONE;
 
-  /** The id of the newest entry, or 0, and the file that it belongs to. */
-  record LogEnd(long file, long id) {}
-
-  /**
-   * Has another node fetch one page of a range of ids; completes with the id that it has reached.
-   */
+  /** Has another node fetch one page towards an entry; completes with the id it has reached. */
   @FunctionalInterface
   interface Fetch {
-    CompletableFuture<Long> by(NodeId node, long after, long upTo);
+    CompletableFuture<Long> by(NodeId node, ConflictId wanted);
   }
 
   /**
@@ -61,7 +56,7 @@ final class ConflictWaiters implements AutoCloseable {
     private boolean asking;
   }
 
-  ConflictWaiters(NodeId self, Supplier<LogEnd> logEnd, Fetch fetch) {
+  ConflictWaiters(NodeId self, Supplier<ConflictId> logEnd, Fetch fetch) {
     this.logEnd = logEnd;
     this.fetch = fetch;
     this.thread = JobThread.open(self + "-share");
@@ -114,7 +109,7 @@ final class ConflictWaiters implements AutoCloseable {
       long upTo = end.id();
       var unused =
           fetch
-              .by(node, copy.confirmedUpTo, upTo)
+              .by(node, end)
               .whenCompleteAsync(
                   (reached, failure) -> answered(copy, failure == null ? reached : upTo, failure),
                   thread);

@@ -2,7 +2,6 @@ package dev.marmot.node.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.peer.ConflictWaiters.LogEnd;
 import dev.marmot.node.peer.ConflictWaiters.Receivers;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
@@ -25,38 +24,38 @@ class ConflictWaitersTest {
   private static final Receivers ONLY_TWO = new Receivers(List.of(TWO), 1, node -> false);
 
   private final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
-  private volatile LogEnd end = new LogEnd(1, 5);
+  private volatile ConflictId end = new ConflictId(1, 5);
   private final ConflictWaiters waiters =
       new ConflictWaiters(
           new NodeId(1),
           () -> end,
-          (node, after, upTo) -> {
-            Call call = new Call(node, after, upTo, new CompletableFuture<>());
+          (node, wanted) -> {
+            Call call = new Call(node, wanted.id(), new CompletableFuture<>());
             calls.add(call);
             return call.reply();
           });
 
-  private record Call(NodeId node, long after, long upTo, CompletableFuture<Long> reply) {}
+  private record Call(NodeId node, long upTo, CompletableFuture<Long> reply) {}
 
   @AfterEach
   void close() {
     waiters.close();
   }
 
-  private CompletableFuture<Long> expect(NodeId node, long after, long upTo) throws Exception {
+  private CompletableFuture<Long> expect(NodeId node, long upTo) throws Exception {
     Call call = Objects.requireNonNull(calls.poll(SOON.toSeconds(), TimeUnit.SECONDS));
-    assertThat(call).isEqualTo(new Call(node, after, upTo, call.reply()));
+    assertThat(call).isEqualTo(new Call(node, upTo, call.reply()));
     return call.reply();
   }
 
   @Test
   void entryLoggedDuringACall_needsAnother_andConfirmedOnesNone() throws Exception {
     CompletableFuture<Void> first = waiters.share(ONLY_TWO, SOON);
-    CompletableFuture<Long> reply = expect(TWO, 0, 5);
-    end = new LogEnd(1, 6);
+    CompletableFuture<Long> reply = expect(TWO, 5);
+    end = new ConflictId(1, 6);
     CompletableFuture<Void> second = waiters.share(ONLY_TWO, SOON);
     reply.complete(5L);
-    reply = expect(TWO, 5, 6);
+    reply = expect(TWO, 6);
     assertThat(first).succeedsWithin(SOON);
     assertThat(second).isNotDone();
 
@@ -67,12 +66,12 @@ class ConflictWaitersTest {
   }
 
   @Test
-  void anotherFile_isFetchedFromItsBeginning_pageByPage() throws Exception {
+  void anotherFile_isConfirmedAnew_pageByPage() throws Exception {
     for (int file = 1; file <= 2; file++) {
-      end = new LogEnd(file, 5);
+      end = new ConflictId(file, 5);
       CompletableFuture<Void> shared = waiters.share(ONLY_TWO, SOON);
-      expect(TWO, 0, 5).complete(3L);
-      expect(TWO, 3, 5).complete(5L);
+      expect(TWO, 5).complete(3L);
+      expect(TWO, 5).complete(5L);
       assertThat(shared).succeedsWithin(SOON);
     }
   }
@@ -81,9 +80,9 @@ class ConflictWaitersTest {
   void majority_retriesAFailure_andDoesNotWaitForTheRest() throws Exception {
     CompletableFuture<Void> shared =
         waiters.share(new Receivers(List.of(TWO, THREE), 1, node -> false), SOON);
-    expect(TWO, 0, 5).completeExceptionally(new IOException("refused"));
-    var unused = expect(THREE, 0, 5);
-    CompletableFuture<Long> retry = expect(TWO, 0, 5);
+    expect(TWO, 5).completeExceptionally(new IOException("refused"));
+    var unused = expect(THREE, 5);
+    CompletableFuture<Long> retry = expect(TWO, 5);
     assertThat(shared).isNotDone();
 
     retry.complete(5L);
@@ -94,9 +93,9 @@ class ConflictWaitersTest {
   void serverThatSeemsDown_isTriedOnceForNewEntries() throws Exception {
     Receivers down = new Receivers(List.of(TWO), 1, node -> true);
     for (int id = 5; id <= 6; id++) {
-      end = new LogEnd(1, id);
+      end = new ConflictId(1, id);
       CompletableFuture<Void> shared = waiters.share(down, SOON);
-      CompletableFuture<Long> reply = expect(TWO, 0, id);
+      CompletableFuture<Long> reply = expect(TWO, id);
       assertThat(shared).isNotDone();
 
       reply.completeExceptionally(new IOException("refused"));
