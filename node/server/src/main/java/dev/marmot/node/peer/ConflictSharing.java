@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ConflictSharing implements AutoCloseable {
   private static final Duration CALL = Duration.ofSeconds(5);
-  private static final Duration MAJORITY = Duration.ofMinutes(1);
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final NodeId self;
   private final SqliteReplicaStore store;
@@ -54,16 +54,18 @@ public final class ConflictSharing implements AutoCloseable {
    * include a witness, which has no conflict log.
    */
   public CompletableFuture<Void> withMajority() {
-    return raft.thenCombine(peers, this::majority).thenCompose(nodes -> share(nodes, MAJORITY));
+    return raft.thenCompose(
+        cluster -> withServers((cluster.members().size() - cluster.nonVoters().size()) / 2));
   }
 
-  /** Whether {@link #withMajority} has covered an entry; if not, it is started. Never waits. */
+  /** Whether all servers that are up have an entry; if not, they are asked. Never waits. */
   boolean isShared(long id) {
     ConflictId end = logEnd();
     if (shared.covers(new ConflictId(end.file(), id))) {
       return true;
     }
-    var unused = withMajority().thenRun(() -> shared = end); // the caller asks again
+    var unused =
+        withServers(Integer.MAX_VALUE).thenRun(() -> shared = end); // the caller asks again
     return false;
   }
 
@@ -71,10 +73,15 @@ public final class ConflictSharing implements AutoCloseable {
     return new ConflictId(store.state().file(), store.kept().newestConflict());
   }
 
-  private Receivers majority(RaftNode cluster, PeerWatch watch) {
+  private CompletableFuture<Void> withServers(int enough) {
+    return raft.thenCombine(peers, (cluster, watch) -> servers(cluster, watch, enough))
+        .thenCompose(servers -> share(servers, PATIENCE));
+  }
+
+  private Receivers servers(RaftNode cluster, PeerWatch watch, int enough) {
     return new Receivers(
         cluster.servers().stream().map(Member::id).filter(id -> !id.equals(self)).toList(),
-        (cluster.members().size() - cluster.nonVoters().size()) / 2,
+        enough,
         node -> watch.peer(node).filter(PeerWatch.Peer::isReplicating).isEmpty());
   }
 
