@@ -31,12 +31,11 @@ public final class Checkpoints {
   }
 
   /**
-   * Takes the connection's checkpoints over from SQLite.
+   * Leaves SQLite's automatic checkpoints as they are: the caller may not see every commit.
    *
    * @param moveReader lets the read transaction that Marmot keeps open begin anew
    */
   public static Checkpoints of(Connection connection, Runnable moveReader) throws SQLException {
-    Statements.execute(connection, "PRAGMA wal_autocheckpoint=0");
     return new Checkpoints(connection, moveReader);
   }
 

@@ -25,10 +25,13 @@ public final class WalTrim {
   private long notBefore = System.nanoTime();
 
   /**
+   * Takes the connection's checkpoints over from SQLite.
+   *
    * @param connection outside a transaction whenever {@link #run} is called
    * @param moveReader as for {@link Checkpoints#of}
    */
   public WalTrim(Connection connection, Path wal, Runnable moveReader) throws SQLException {
+    Statements.execute(connection, "PRAGMA wal_autocheckpoint=0");
     this.connection = connection;
     this.checkpoints = Checkpoints.of(connection, moveReader);
     this.wal = wal;

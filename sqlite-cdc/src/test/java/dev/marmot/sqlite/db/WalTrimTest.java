@@ -48,6 +48,7 @@ class WalTrimTest {
 
   @Test
   void applicationCommitsDuringEachCheckpoint_logStartsAnewAllTheSame() throws Exception {
+    run(applier, "PRAGMA wal_autocheckpoint=0");
     AtomicInteger moves = new AtomicInteger();
     Checkpoints checkpoints =
         Checkpoints.of(

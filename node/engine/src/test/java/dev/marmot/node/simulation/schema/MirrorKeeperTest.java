@@ -87,6 +87,23 @@ final class MirrorKeeperTest {
   }
 
   @Test
+  void afterASchemaChange_theMirrorIsStillCheckpointed() throws Exception {
+    try (MergingCluster cluster = cluster(1)) {
+      Shop.execute(cluster.file(1), "ALTER TABLE user ADD COLUMN photo");
+      cluster.rest();
+      for (int i = 0; i < 24; i++) {
+        Shop.execute(cluster.file(1), "INSERT INTO user(photo) VALUES(zeroblob(500000))");
+        cluster.rest();
+      }
+
+      for (int id = 1; id <= 3; id++) {
+        Path mirror = cluster.node(id).mirror().view().ready().orElseThrow().file();
+        assertThat(Files.size(Path.of(mirror + "-wal"))).isLessThan(8 << 20);
+      }
+    }
+  }
+
+  @Test
   void damagedMirror_isMadeAgain_andWarnsOfTheRowsThatItLacks() throws Exception {
     try (MergingCluster cluster = cluster(3)) {
       MigratingNode node = cluster.node(1);
