@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
 final class RemoveHandler {
   private static final Logger log = LoggerFactory.getLogger(RemoveHandler.class);
   private static final Duration FLUSH = Duration.ofSeconds(10);
+  private static final Duration PROBE = Duration.ofSeconds(2);
+  private static final Duration BACKLOG = Duration.ofMinutes(1);
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
   private final NodeId self;
@@ -102,23 +104,49 @@ final class RemoveHandler {
   }
 
   private CompletionStage<Boolean> flushThenRemove(NodeId node, boolean force) {
-    return PeerCalls.flush(raft, node, List.of(self), FLUSH)
-        .handle(
-            (position, failure) -> {
-              if (failure != null) {
-                log.atWarn()
-                    .addKeyValue("node", node)
-                    .addKeyValue("reason", Failures.root(failure).getMessage())
-                    .log("what it had not sent is lost");
-                return -1L;
-              }
-              return position;
-            })
+    return flush(node, force)
         .thenCompose(
             flushed ->
                 (force ? CompletableFuture.completedFuture(-1L) : caughtUp(node))
                     .thenCompose(unused -> raft.remove(node, force))
-                    .thenApply(done -> flushed >= 0));
+                    .thenApply(done -> flushed));
+  }
+
+  /** Completes with whether the node has sent everything. Only one that is down need not. */
+  private CompletionStage<Boolean> flush(NodeId node, boolean force) {
+    return PeerCalls.flush(raft, node, List.of(self), FLUSH)
+        .thenApply(position -> true)
+        .exceptionallyCompose(
+            failure ->
+                force
+                    ? giveUp(node, failure)
+                    : isUp(node)
+                        .thenCompose(up -> up ? awaitBacklog(node) : giveUp(node, failure)));
+  }
+
+  private CompletionStage<Boolean> isUp(NodeId node) {
+    return PeerCalls.await(raft, node, 0, PROBE).handle((position, failure) -> failure == null);
+  }
+
+  private static CompletionStage<Boolean> giveUp(NodeId node, Throwable failure) {
+    log.atWarn()
+        .addKeyValue("node", node)
+        .addKeyValue("reason", Failures.root(failure).getMessage())
+        .log("what it had not sent is lost");
+    return CompletableFuture.completedFuture(false);
+  }
+
+  private CompletionStage<Boolean> awaitBacklog(NodeId node) {
+    return PeerCalls.flush(raft, node, List.of(self), BACKLOG)
+        .thenApply(position -> true)
+        .exceptionally(
+            failure -> {
+              throw new ChangeException(
+                  ChangeException.Outcome.NOT_NOW,
+                  "cannot remove %s: it is running, but has not sent all its commits and conflicts (%s); see `marmot status` and try again, or accept the loss with --force"
+                      .formatted(node, Failures.root(failure).getMessage()),
+                  failure);
+            });
   }
 
   /** The rows that this node's file lacks may be nowhere else than on the node that goes. */

@@ -31,6 +31,7 @@ final class FakeRaftNode implements RaftNode {
   final List<String> done = new CopyOnWriteArrayList<>();
   volatile List<Integer> nodes;
   volatile boolean silent;
+  volatile Duration flushTakes = Duration.ZERO;
   volatile int failingMoves;
   volatile @Nullable RuntimeException refusal;
   private final int shards;
@@ -125,6 +126,10 @@ final class FakeRaftNode implements RaftNode {
     if (silent) {
       return CompletableFuture.failedFuture(
           new PeerCallException("cannot call it", "no answer", Arrival.NOT_ARRIVED));
+    }
+    if (method.equals("flush") && flushTakes.compareTo(timeout) > 0) {
+      return CompletableFuture.failedFuture(
+          new PeerCallException("cannot call it", "no answer in time", Arrival.UNKNOWN));
     }
     done.add(method + " " + node);
     return CompletableFuture.completedFuture(

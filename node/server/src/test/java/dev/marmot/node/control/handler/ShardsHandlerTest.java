@@ -26,6 +26,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ProposalException;
 import dev.marmot.sqlite.ReplicaState;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -176,6 +177,25 @@ class ShardsHandlerTest {
     assertThat(done(remove(3, false)).getFlushed()).isFalse();
 
     assertThat(raft.done).containsExactly("remove n3", "end 3");
+  }
+
+  @Test
+  void remove_ofARunningNode_waitsForItsBacklog() {
+    raft.flushTakes = Duration.ofSeconds(30);
+
+    assertThat(done(remove(3, false)).getFlushed()).isTrue();
+
+    assertThat(raft.done).endsWith("flush n3", "remove n3", "end 3");
+  }
+
+  @Test
+  void remove_ofARunningNodeThatCannotSend_isRefused_unlessForced() {
+    raft.flushTakes = Duration.ofDays(1);
+
+    assertThat(kind(remove(3, false))).isEqualTo(Kind.UNAVAILABLE);
+    assertThat(raft.done).doesNotContain("remove n3", "end 3");
+
+    assertThat(done(remove(3, true)).getFlushed()).isFalse();
   }
 
   @Test
