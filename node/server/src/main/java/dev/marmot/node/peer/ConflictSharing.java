@@ -12,12 +12,16 @@ import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Has other nodes fetch this node's conflict log, which holds the only copy of a write that lost
  * before it was sent (docs/internals/conflicts.md#confirmation). Thread-safe.
  */
 public final class ConflictSharing implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ConflictSharing.class);
   private static final Duration CALL = Duration.ofSeconds(5);
   private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -28,6 +32,7 @@ public final class ConflictSharing implements AutoCloseable {
   private final CompletableFuture<PeerWatch> peers;
   private final ConflictWaiters waiters;
   private volatile ConflictId shared = ConflictId.NONE;
+  private final AtomicBoolean warned = new AtomicBoolean();
 
   /** Raft and the peers are there by the time that the node replicates. */
   public ConflictSharing(
@@ -65,7 +70,19 @@ public final class ConflictSharing implements AutoCloseable {
       return true;
     }
     var unused =
-        withServers(Integer.MAX_VALUE).thenRun(() -> shared = end); // the caller asks again
+        withServers(Integer.MAX_VALUE)
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure == null) {
+                    shared = end;
+                    warned.set(false);
+                  } else if (!warned.getAndSet(true)) {
+                    log.atWarn()
+                        .addKeyValue("reason", failure)
+                        .log(
+                            "conflicts are not archived until all running servers have fetched them; see `marmot status`");
+                  }
+                });
     return false;
   }
 
