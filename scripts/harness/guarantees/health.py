@@ -1,6 +1,7 @@
 """What must hold of the nodes all the time: they recover, stay within bounds, and log no error without a cause."""
 import collections
 import contextlib
+import fnmatch
 import os
 import pathlib
 import re
@@ -10,7 +11,8 @@ from ..program import failures
 from .history import Anomaly
 
 # For this load; the heap is 256 MiB.
-BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000}
+BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000,
+          "write-ahead logs in the node's directory, MiB": 256}
 ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*(?:\n[a-z]\S*(?:Exception|Error).*(?:\n\tat .*){0,4})?")
 
 
@@ -19,6 +21,16 @@ def failures_and_errors(cluster: Cluster) -> list[Anomaly]:
     return [Anomaly("failed", text) for text in failures(cluster.programs())] + [
         Anomaly("error", f"{node.name}: {line[0][:900]}")
         for node in cluster.nodes if node.process for line in ERROR.finditer(node.said())]
+
+
+def wal_bytes(directory: str) -> int:
+    """Of the mirror and Marmot's other databases."""
+    total = 0
+    for parent, _, names in os.walk(directory):
+        for name in fnmatch.filter(names, "*-wal"):
+            with contextlib.suppress(FileNotFoundError):  # a copy can be deleted at any time
+                total += os.path.getsize(os.path.join(parent, name))
+    return total
 
 
 class Health:
@@ -46,7 +58,8 @@ class Health:
             with contextlib.closing(node.connect()) as db:
                 sizes = (node.memory("VmHWM"), os.path.getsize(node.db + "-wal") >> 20,
                          own["summary"]["raftBytes"] >> 20,
-                         db.execute("SELECT count(*) FROM __marmot_change_log").fetchone()[0])
+                         db.execute("SELECT count(*) FROM __marmot_change_log").fetchone()[0],
+                         wal_bytes(node.raft) >> 20)
             self.most = {what: max(most, round(size)) for (what, most), size in zip(self.most.items(), sizes)}
         return took
 
