@@ -153,6 +153,15 @@ public interface ApplyTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("cannot read the state: this store keeps no terms");
   }
 
+  /**
+   * Cancels the unchanged rows that this node has logged as the primary, to send their rowids.
+   *
+   * @return whether there were any
+   */
+  default boolean cancelRowidResend() {
+    return false;
+  }
+
   /** Whether rows or schema changes of this file are not in the order log yet. */
   default boolean hasUnsent() {
     throw new UnsupportedOperationException(

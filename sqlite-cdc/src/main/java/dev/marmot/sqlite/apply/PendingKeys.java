@@ -136,7 +136,7 @@ public final class PendingKeys implements AutoCloseable {
     readTail(log, tables, applied, Long.MAX_VALUE);
   }
 
-  private void readTail(ChangeLog log, TableSet<TableWriter> tables, long applied, long newest)
+  void readTail(ChangeLog log, TableSet<TableWriter> tables, long applied, long newest)
       throws SQLException {
     unread = null;
     lookAtTable();

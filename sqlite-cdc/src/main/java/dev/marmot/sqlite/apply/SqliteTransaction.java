@@ -341,6 +341,12 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
+  public boolean cancelRowidResend() {
+    return open.get(
+        "cancel the resend of rowids", () -> side.cancelRowidResend(state().newestOwnSeq()));
+  }
+
+  @Override
   public boolean hasUnsent() {
     return open.get("read the change log", side::hasUnsent);
   }

@@ -229,6 +229,16 @@ public final class WriteSide implements AutoCloseable {
     return pending.any() || pendingSchema.number(0) != 0;
   }
 
+  /** See {@link ChangeLog#cancelRowidResend}. */
+  public boolean cancelRowidResend(long sent) throws SQLException {
+    boolean cancelled = ChangeLog.cancelRowidResend(connection, sent);
+    if (cancelled) {
+      logWasCut();
+      pending.readTail(tracker.changeLog(), tracker.tables(), sent, newest);
+    }
+    return cancelled;
+  }
+
   public PendingResends resends() {
     return new PendingResends(this, applied);
   }

@@ -116,6 +116,16 @@ public final class ChangeLog implements AutoCloseable {
             .formatted(HookSql.MARK, Hooks.NO_TABLE));
   }
 
+  /** Cancels the later rows that only resend a rowid; returns whether there were any. */
+  public static boolean cancelRowidResend(Connection connection, long after) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      String cancel =
+          "UPDATE main.__marmot_change_log SET tbl=0 WHERE seq>%d AND tbl<>0 AND %s AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)"
+              .formatted(after, HookSql.HAS_ROWID_MARK);
+      return statement.executeUpdate(cancel) > 0;
+    }
+  }
+
   /** Moves the rows that were held back to the end of the log, to be looked at again. */
   public static void logAgain(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {

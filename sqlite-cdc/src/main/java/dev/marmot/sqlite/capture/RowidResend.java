@@ -69,7 +69,7 @@ final class RowidResend {
     String rowid = Sql.quote(present.name()) + "." + Sql.quote(present.rowidName().orElseThrow());
     long from = present.id() == table ? next : Long.MIN_VALUE;
     String rest = " WHERE %1$s>=%2$d ORDER BY %1$s LIMIT ".formatted(rowid, from);
-    Statements.execute(connection, HookSql.logAllKeys(present) + rest + STEP);
+    Statements.execute(connection, HookSql.logAllKeys(present, HookSql.ROWID_MARK) + rest + STEP);
     try (Query behind =
         new Query(
             connection,

@@ -71,6 +71,12 @@ public final class HookSql {
   /** The same for a delete. */
   public static final String REPAIR_DELETE_MARK = "(" + MARK + ")+" + 2 * DELETED;
 
+  /** The {@code mark} of an unchanged row that is resent for its rowid. It reads as a write. */
+  public static final String ROWID_MARK = "(random()>>34)-" + (3L << 30);
+
+  /** The condition for that mark, whose range lies between those of repairs and writes. */
+  public static final String HAS_ROWID_MARK = "(mark>>31=-2)";
+
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
 
@@ -109,9 +115,14 @@ public final class HookSql {
 
   /** Logs the key of every row of the table. */
   public static String logAllKeys(TableSchema table) {
+    return logAllKeys(table, MARK);
+  }
+
+  /** The same with another of the marks. */
+  public static String logAllKeys(TableSchema table, String mark) {
     HookSql sql = new HookSql(table);
     return "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s FROM %s"
-        .formatted(LOG, sql.columns, MARK, RESENT + table.id(), sql.key(""), sql.quotedTable());
+        .formatted(LOG, sql.columns, mark, RESENT + table.id(), sql.key(""), sql.quotedTable());
   }
 
   /** The largest key that the change log says SQLite has chosen, by the number of its table. */

@@ -55,8 +55,12 @@ final class UnsentCommits {
       LastApplied last = theirs.lastOf(self);
       long sent = Math.max(mine.newestOwnSeq(), last.file() == mine.file() ? last.maxSeq() : 0);
       List<String> schema = schemaChanges(snapshot);
+      boolean hadRowids = file.sides().write().cancelRowidResend(sent);
       keepRows(transaction, sent, self, theirs);
       if (rows == 0 && schema.isEmpty()) {
+        if (hadRowids) {
+          transaction.commit();
+        }
         return new RolledBack(0, schema, Optional.empty());
       }
       Optional<Path> copy =

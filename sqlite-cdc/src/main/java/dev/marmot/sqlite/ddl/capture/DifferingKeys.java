@@ -127,7 +127,7 @@ final class DifferingKeys implements AutoCloseable {
             .formatted(TABLE, former, HookSql.RESENT));
     Statements.execute(
         connection,
-        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s)) AND tbl NOT IN %7$s"
+        "DELETE FROM %2$s WHERE rowid IN (SELECT d.rowid FROM main.__marmot_change_log CROSS JOIN %2$s AS d WHERE seq>%1$d AND __marmot_change_log.tbl<%6$d AND NOT %8$s AND d.tbl=abs(__marmot_change_log.tbl)%%%3$d AND (%4$s) IS (%5$s)) AND tbl NOT IN %7$s"
             .formatted(
                 captured,
                 TABLE,
@@ -135,7 +135,8 @@ final class DifferingKeys implements AutoCloseable {
                 columnsOf("d"),
                 columnsOf("__marmot_change_log"),
                 HookSql.POSSIBLE,
-                renumbered));
+                renumbered,
+                HookSql.HAS_ROWID_MARK)); // a new term may cancel those
     try (Query insert =
         new Query(
             connection,

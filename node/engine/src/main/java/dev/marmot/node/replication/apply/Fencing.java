@@ -113,7 +113,11 @@ public final class Fencing {
     if (suspect && !isDue()) {
       try (ApplyTransaction tx = store.begin()) {
         if (mustBeClean(List.of()) && tx.hasUnsent()) {
-          begin();
+          if (cancelIfOnlyRowids(tx)) {
+            tx.commit();
+          } else {
+            begin();
+          }
         }
       }
       suspect = false;
@@ -123,10 +127,15 @@ public final class Fencing {
 
   /** Call in the transaction, before the entries are applied. */
   void check(ApplyTransaction tx, List<Plan.Entry> entries) {
-    if (!entries.isEmpty() && mustBeClean(entries) && tx.hasUnsent()) {
+    if (!entries.isEmpty() && mustBeClean(entries) && tx.hasUnsent() && !cancelIfOnlyRowids(tx)) {
       begin();
       throw new RollbackDue();
     }
+  }
+
+  /** Resent rowids are no commits: the next primary sends its own. If false, do not commit. */
+  private static boolean cancelIfOnlyRowids(ApplyTransaction tx) {
+    return tx.cancelRowidResend() && !tx.hasUnsent();
   }
 
   private boolean mustBeClean(List<Plan.Entry> entries) {

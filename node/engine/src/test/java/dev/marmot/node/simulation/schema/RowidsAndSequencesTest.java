@@ -170,6 +170,89 @@ final class RowidsAndSequencesTest {
     assertThat(node(1).conflicts()).isEmpty();
   }
 
+  /** Node 1 is the first primary, and has logged the keys of one table without sending them. */
+  private void startResend() throws SQLException {
+    start();
+    run("plain.db", SCHEMA);
+    onPlainAnd("n1.db", "INSERT INTO tags VALUES('a', 1), ('b', 2)");
+    onPlainAnd("n1.db", "INSERT INTO people VALUES('a', 1), ('b', 2)");
+    work(1, 2);
+    node(1).propose(EntryBuilder.term(node(1).applier().state().writers(), 1, false));
+    logs.commitAll(random);
+    nodes.forEach(MigratingNode::catchUp);
+    long before = node(1).applier().state().lastOf(1).maxSeq();
+    assertThat(node(1).store().newestSeq()).as("two keys and an empty row").isEqualTo(before + 3);
+  }
+
+  private void onPlainAnd(String file, String statement) throws SQLException {
+    run("plain.db", List.of(statement));
+    run(file, List.of(statement));
+  }
+
+  private void failOver() throws SQLException {
+    node(2).propose(EntryBuilder.term(node(2).applier().state().writers(), 2, false));
+    work(2);
+    onPlainAnd("n2.db", "UPDATE tags SET n = 7 WHERE name = 'a'");
+    onPlainAnd("n2.db", "UPDATE people SET n = 7 WHERE name = 'a'");
+    work(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"running", "restarted", "by snapshot"})
+  void newTermDuringTheResend_rollsNothingBack(String follows) throws SQLException {
+    startResend();
+    failOver();
+    if (follows.equals("restarted")) {
+      node(1).kill();
+      node(1).start();
+    } else if (follows.equals("by snapshot")) {
+      assertThat(node(1).install(node(2))).isTrue();
+    }
+    work(1, 2);
+
+    assertThat(node(1).applier().fencing().isDue()).isFalse();
+    assertThat(node(1).conflicts()).isEmpty();
+    assertThat(node(1).isQuiet()).isTrue();
+    assertThat(answers("n1.db")).isEqualTo(answers("plain.db")).isEqualTo(answers("n2.db"));
+  }
+
+  @Test
+  void newTermDuringTheResend_rollsBackOnlyWhatTheApplicationWrote() throws SQLException {
+    startResend();
+    run(
+        "n1.db",
+        List.of("UPDATE tags SET n = 9 WHERE name = 'b'", "DELETE FROM people WHERE name = 'b'"));
+    failOver();
+    work(1, 2);
+    assertThat(node(1).applier().fencing().isDue()).isTrue();
+    assertThat(node(1).install(node(2))).isTrue();
+    work(1, 2);
+
+    assertThat(node(1).conflicts())
+        .extracting(entry -> entry.conflict().losing().table())
+        .containsExactlyInAnyOrder("tags", "people");
+    assertThat(answers("n1.db")).isEqualTo(answers("plain.db")).isEqualTo(answers("n2.db"));
+  }
+
+  /** The origin's thread can get the write lock just after the applier has stored the term. */
+  @Test
+  void resendLoggedOnAStandby_rollsNothingBack() throws SQLException {
+    startResend();
+    node(2).propose(EntryBuilder.term(node(2).applier().state().writers(), 2, false));
+    logs.commitAll(random);
+    node(1).catchUp();
+    work(1);
+    node(1).store().sendKeyStateIf(() -> true);
+    long sent = node(1).applier().state().lastOf(1).maxSeq();
+    assertThat(node(1).store().newestSeq()).isEqualTo(sent + 3);
+    node(1).store().sendKeyStateIf(() -> false);
+
+    work(1);
+
+    assertThat(node(1).applier().fencing().isDue()).isFalse();
+    assertThat(node(1).applier().state().lastOf(1).maxSeq()).isEqualTo(sent + 3);
+  }
+
   @Test
   void rowsOfAllWriters_getTheRowidsOfTheFirstPrimary_once() throws SQLException {
     start();
