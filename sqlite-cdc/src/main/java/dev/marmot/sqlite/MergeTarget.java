@@ -108,6 +108,12 @@ public interface MergeTarget {
   /** The key from which a pending UPDATE has taken the row. */
   Optional<List<SqliteValue>> formerKey(ReplicaRow row);
 
+  /**
+   * What each version on its way makes of the ordered row, the newest first. An undo tries these
+   * before that row, since its patch would take them back.
+   */
+  List<RowImage> inFlight(ReplicaRow row);
+
   /** Whether exactly one version of the row is on its way, and has the image's values. */
   boolean isInFlight(ReplicaRow row);
 

@@ -173,7 +173,9 @@ final class ConcurrentRows {
   private void check(ReplicaRow row, Versions versions) {
     Optional<RowImage> invalid =
         undoing(row).flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
-    Optional<RowImage> part = invalid.flatMap(local -> validPart(local, versions));
+    Optional<RowImage> part =
+        invalid.flatMap(
+            local -> partInFlight(local, versions).or(() -> validPart(local, versions)));
     if (part.isPresent() && store(part.get(), versions.outdated())) {
       logUndone(invalid.orElseThrow(), part.get());
       row.send();
@@ -226,7 +228,9 @@ final class ConcurrentRows {
     while (!left.isEmpty()) {
       LocalRow local = left.remove();
       ReplicaRow row = tx.row(local.image());
-      Optional<RowImage> part = validPart(local.image(), versions);
+      Optional<RowImage> sent = partInFlight(local.image(), versions);
+      sent.ifPresent(it -> undone.remove(it.keyHash())); // it yields to ordered values
+      Optional<RowImage> part = sent.or(() -> validPart(local.image(), versions));
       Optional<RowImage> kept = part.or(() -> versions.ordered().apply(row));
       for (ReplicaRow collider :
           kept.filter(it -> undoing(row).isPresent())
@@ -250,6 +254,25 @@ final class ConcurrentRows {
         undoing(row).ifPresent(target -> baseOn(tx.row(kept.get()), target));
       }
     }
+  }
+
+  /**
+   * The local row with the refused column groups of a version in flight. A snapshot with another
+   * row may have these versions already, and later writes.
+   */
+  private Optional<RowImage> partInFlight(RowImage local, Versions versions) {
+    ReplicaRow row = tx.row(local);
+    MergeTarget target = undoing(row).orElse(null);
+    Optional<RowImage> ordered = versions.ordered().apply(row).map(it -> tx.row(it).image());
+    if (target == null
+        || local.tombstone()
+        || ordered.flatMap(it -> target.ordered(row).filter(it::sameContent)).isEmpty()) {
+      return Optional.empty();
+    }
+    return target.inFlight(row).stream()
+        .flatMap(it -> validPart(local, tx.row(it).image(), target, versions).stream())
+        .filter(it -> hasRoom(it, versions))
+        .findFirst();
   }
 
   /**

@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +59,9 @@ final class SqliteMerging implements MergeTarget {
 
   /** In an installation, this node's versions that the snapshot has, by key hash. */
   private Optional<Map<Long, List<RowImage>>> sentEarlier = Optional.empty();
+
+  /** Read when an undo first needs it. */
+  private @Nullable Map<Long, List<RememberedRows.Version>> outbox;
 
   private record Remembered(Map<RowKey, RowImage> rows, HiddenValues values) {}
 
@@ -357,6 +361,23 @@ final class SqliteMerging implements MergeTarget {
     return hasLostLocalWrites(row)
         ? Optional.empty()
         : recall(row, rows -> rows.formerKey(row.image()));
+  }
+
+  @Override
+  public List<RowImage> inFlight(ReplicaRow row) {
+    if (row.pending().isEmpty() || hasLostLocalWrites(row)) {
+      return List.of();
+    }
+    Optional<RowImage> ordered = ordered(row);
+    return recall(row, rows -> rows.inFlight(row.image(), ordered, () -> outbox(rows)))
+        .orElse(List.of());
+  }
+
+  private Map<Long, List<RememberedRows.Version>> outbox(RememberedRows rows) throws SQLException {
+    if (outbox == null) {
+      outbox = rows.outbox();
+    }
+    return outbox;
   }
 
   @Override

@@ -360,6 +360,19 @@ final class KeyHistory {
     return result;
   }
 
+  /** The versions in the change sets after this change log row. */
+  List<RememberedRows.Version> sentAfter(long applied) {
+    return sent.stream()
+        .filter(it -> it.maxSeq() > applied)
+        .map(it -> new RememberedRows.Version(it.upTo(), unpack(it.image())))
+        .toList();
+  }
+
+  /** Whether the row was deleted and inserted again after this change log row. */
+  boolean reinsertedAfter(long seq) {
+    return reinsert > seq;
+  }
+
   /** Applies one version to a row. */
   static @Nullable RowImage advance(@Nullable RowImage row, @Nullable RowImage version) {
     if (version != null && row != null && row.tombstone() && isUpdate(version)) {

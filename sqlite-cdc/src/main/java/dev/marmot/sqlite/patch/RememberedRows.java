@@ -2,6 +2,7 @@ package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.Waiting;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -128,6 +129,61 @@ public final class RememberedRows {
     return ask(
         row,
         history -> history.versionsAfter(maxSeq) == 1 ? history.sentUpTo(Long.MAX_VALUE) : null);
+  }
+
+  /**
+   * A row as it was sent.
+   *
+   * @param upTo newest change log row whose write it contains
+   * @param image null if it is not known
+   */
+  public record Version(long upTo, @Nullable RowImage image) {}
+
+  /**
+   * What this node's change sets in flight make of the ordered row, the newest first. The versions
+   * of a former row under the key are left out.
+   *
+   * @param outbox the result of {@link #outbox}, for the versions of an earlier process
+   */
+  public Optional<List<RowImage>> inFlight(
+      RowImage key, Optional<RowImage> ordered, Waiting.Action<Map<Long, List<Version>>> outbox)
+      throws SQLException {
+    long applied = base.ownSeq();
+    return ask(
+        key,
+        history -> {
+          List<Version> sent =
+              history.mayHaveSent(applied, Long.MAX_VALUE) && !history.isDetachedAfter(applied)
+                  ? outbox.run().getOrDefault(key.keyHash(), List.of())
+                  : history.sentAfter(applied);
+          List<RowImage> rows = new ArrayList<>();
+          RowImage row = ordered.orElse(null);
+          for (Version version : sent.stream().filter(it -> it.upTo() > applied).toList()) {
+            row = KeyHistory.advance(row, history.table().fitted(version.image()));
+            if (row != null && !row.tombstone() && !history.reinsertedAfter(version.upTo())) {
+              rows.add(0, row.content());
+            }
+          }
+          return rows;
+        });
+  }
+
+  /** By key hash, the versions in flight; none if a renumbering may have changed their keys. */
+  public Map<Long, List<Version>> outbox() throws SQLException {
+    Map<Long, List<Version>> sent = new HashMap<>();
+    long[] oldest = {Long.MAX_VALUE};
+    var unused =
+        images
+            .mirror()
+            .forEachSent(
+                base.ownSeq(),
+                Long.MAX_VALUE,
+                (row, position, seq) -> {
+                  oldest[0] = Math.min(oldest[0], position);
+                  sent.computeIfAbsent(row.keyHash(), hash -> new ArrayList<>(1))
+                      .add(new Version(seq, row));
+                });
+    return view.hasRenumberedAfter(oldest[0]) ? Map.of() : sent;
   }
 
   /** Whether a version of a row that was replaced since may still be on its way after them. */

@@ -63,10 +63,23 @@ final class EarlierVersions {
                       target
                           .formerKey(tx.row(key))
                           .map(it -> tx.row(tx.under(key, it)))
-                          .filter(it -> it.stored().isEmpty() && it.pending().isPresent())
+                          .filter(EarlierVersions::wasLeft)
                           .flatMap(target::ordered));
     }
     return former.filter(it -> !it.tombstone() && it.shape().equals(row.shape()));
+  }
+
+  /** A repair in this transaction may have taken out a row that was only updated. */
+  private static boolean wasLeft(ReplicaRow key) {
+    return key.stored().isEmpty() && key.pending().orElse(Long.MAX_VALUE) < Long.MAX_VALUE;
+  }
+
+  /** This node's versions in flight, the newest first, also from before a change of the key. */
+  Stream<RowImage> inFlight(RowImage row) {
+    return Stream.concat(
+            Stream.of(tx.row(row)),
+            underFormerKey(row).map(tx::row).filter(it -> it.stored().isEmpty()).stream())
+        .flatMap(it -> target.inFlight(it).stream());
   }
 
   /** The versions that this change set has replaced. */

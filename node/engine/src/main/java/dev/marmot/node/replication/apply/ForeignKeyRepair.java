@@ -363,8 +363,7 @@ final class ForeignKeyRepair {
       return;
     }
     Optional<RowImage> before =
-        earlier
-            .all(child)
+        Stream.concat(inFlight(orphan, child).stream(), earlier.all(child))
             .filter(
                 it ->
                     it.tombstone()
@@ -407,13 +406,21 @@ final class ForeignKeyRepair {
     return orphan.parentPlaces().stream().map(all::get).toList();
   }
 
+  /** The child's newest version in flight that has another reference, and all its parents. */
+  private Optional<RowImage> inFlight(Orphan orphan, RowImage child) {
+    return earlier
+        .inFlight(child)
+        .filter(it -> !hasReference(it, orphan) && !checks.lacksParent(it, parent -> true))
+        .findFirst();
+  }
+
   /** A row under a changed key looks new, but is old. False if the child is no such row. */
   private boolean keepsRekeyed(Orphan orphan, RowImage child, boolean displaced) {
     Optional<RowImage> rekeyed = earlier.underFormerKey(child);
     if (rekeyed.isPresent()) {
       boolean moved = !orphan.referenceOf(rekeyed.get()).equals(orphan.referenceOf(child));
       if (moved) {
-        orphaned(orphan, child, rekeyed.get(), false);
+        orphaned(orphan, child, inFlight(orphan, child).orElse(rekeyed.get()), false);
       }
       return moved;
     }

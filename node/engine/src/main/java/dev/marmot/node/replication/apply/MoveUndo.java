@@ -79,6 +79,7 @@ final class MoveUndo {
     // No other node can undo a pending delete, so that write must not yield.
     Repairs writes = pending ? new Repairs(tx, target, false) : repairs;
     return Optional.ofNullable(deleted.get(parent.keyHash()))
+            .or(() -> target.inFlight(gone).stream().findFirst())
             .or(() -> pending ? target.ordered(gone) : Optional.empty())
             .filter(it -> !it.tombstone() && target.foreignKeys().missingParentsOf(it).isEmpty())
             .filter(writes::write)

@@ -19,10 +19,17 @@ import java.util.Optional;
 record Repairs(ApplyTransaction tx, MergeTarget target, boolean yields) {
   /** Stores an image; false if a constraint refuses it. */
   boolean write(RowImage image) {
+    return write(image, false);
+  }
+
+  /**
+   * @param inFlight whether the image's claims are yet to be ordered, so deferred rows wait for it
+   */
+  boolean write(RowImage image, boolean inFlight) {
     ReplicaRow row = tx.row(image);
     try {
       if (target.violatesCheck(row)
-          || !row.parkedColliders().isEmpty()
+          || (!inFlight && !row.parkedColliders().isEmpty())
           || !row.colliders().isEmpty()) {
         return false;
       }

@@ -19,6 +19,7 @@ import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -26,7 +27,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -67,8 +67,13 @@ final class UniqueRepair {
   /** By key hash, the ordered rows with which this node's own claims were merged. */
   private final Map<Long, RowImage> mergedWith = new HashMap<>();
 
-  /** By key hash, the losses whose rows are stored with some of their new unique values. */
+  /** By key hash, the losses whose rows are stored with unique values that may yet be undone. */
   private final Map<Long, Loss> partial = new HashMap<>();
+
+  /** By key hash, the restorations from versions in flight that are yet to be tried. */
+  private final Map<Long, Deque<RowImage>> inFlight = new HashMap<>();
+
+  private final Map<Loss, RowImage> restored = new LinkedHashMap<>();
 
   private final List<Conflict> removed = new ArrayList<>();
 
@@ -302,30 +307,12 @@ final class UniqueRepair {
 
   /** Call after the other rows are written. */
   void run() {
-    Map<Loss, RowImage> restored = new LinkedHashMap<>();
-    undecided.forEach(loss -> undoPart(loss).ifPresent(row -> restored.put(loss, row)));
+    undecided.stream()
+        .filter(loss -> inFlight(loss).stream().noneMatch(this::mayWin))
+        .forEach(loss -> undoPart(loss).ifPresent(row -> storedInPart(loss, row)));
     undecided.removeIf(restored::containsKey);
     while (!undecided.isEmpty()) {
-      Loss loss = undecided.removeFirst();
-      restored.remove(loss);
-      repairs.send(tx.row(loss.row()), loss.row().plain());
-      // If it cannot be undone, it is better to undo the winner than to remove an old row.
-      Optional<RowImage> row =
-          Stream.concat(loss.restorations().stream(), Stream.of(loss.row().plain()))
-              .filter(this::makeRoom)
-              .findFirst();
-      if (row.isEmpty() || row.get().tombstone()) {
-        remove(loss, row.isPresent());
-      } else {
-        restored.put(loss, row.get());
-      }
-    }
-    restored.values().forEach(row -> tx.row(row).vacate());
-    for (Loss loss : List.copyOf(restored.keySet())) {
-      if (!repairs.write(Objects.requireNonNull(restored.get(loss)))) {
-        restored.remove(loss);
-        remove(loss, false);
-      }
+      undoUndecided();
     }
     restored.forEach(
         (loss, row) -> undone(loss, withFreeValues(loss, row).filter(repairs::write).orElse(row)));
@@ -333,6 +320,100 @@ final class UniqueRepair {
         .map(tx::row)
         .filter(it -> it.parked().isPresent())
         .forEach(this::askForRepair);
+  }
+
+  /** Values in flight yield to all other restorations; their loss is then undecided again. */
+  private void undoUndecided() {
+    Map<Loss, RowImage> former = new LinkedHashMap<>();
+    Map<Loss, RowImage> sent = new LinkedHashMap<>();
+    while (!undecided.isEmpty()) {
+      Loss loss = undecided.removeFirst();
+      restored.remove(loss);
+      Optional<RowImage> next = nextInFlight(loss);
+      repairs.send(tx.row(loss.row()), loss.row().plain());
+      Optional<RowImage> row = next.or(() -> formerVersion(loss));
+      if (row.isEmpty() || row.get().tombstone()) {
+        remove(loss, row.isPresent());
+      } else {
+        (next.isPresent() ? sent : former).put(loss, row.get());
+      }
+    }
+    former.values().forEach(row -> tx.row(row).vacate());
+    sent.values().forEach(row -> tx.row(row).vacate());
+    former.forEach(
+        (loss, row) -> {
+          if (repairs.write(row)) {
+            restored.put(loss, row);
+          } else {
+            remove(loss, false);
+          }
+        });
+    sent.forEach(
+        (loss, row) -> {
+          if (repairs.write(row, true)) {
+            storedInPart(loss, row);
+          } else {
+            undecided.add(loss);
+          }
+        });
+  }
+
+  /** If a write cannot be undone, it is better to undo the winner than to remove an old row. */
+  private Optional<RowImage> formerVersion(Loss loss) {
+    return Stream.concat(loss.restorations().stream(), Stream.of(loss.row().plain()))
+        .filter(it -> it.tombstone() || (tx.row(it).parkedColliders().isEmpty() && makeRoom(it)))
+        .findFirst();
+  }
+
+  private Deque<RowImage> inFlight(Loss loss) {
+    RowImage row = loss.row();
+    return inFlight.computeIfAbsent(
+        row.keyHash(),
+        hash ->
+            loss.restorations().isEmpty() || doubles.containsKey(hash)
+                ? new ArrayDeque<>(0)
+                : new ArrayDeque<>(restorations(row, earlier.inFlight(row))));
+  }
+
+  private Optional<RowImage> nextInFlight(Loss loss) {
+    Deque<RowImage> versions = inFlight(loss);
+    while (!versions.isEmpty()) {
+      RowImage version = versions.remove();
+      if (mayWin(version) && makeRoom(version)) {
+        return Optional.of(version);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Only this node's writes make room for a version in flight. Its collision with a row outside the
+   * table is decided when it is ordered, unless the ordered row has that collision already.
+   */
+  private boolean mayWin(RowImage version) {
+    ReplicaRow row = tx.row(version);
+    Set<Integer> unique = target.groups(row).orElseThrow().unique();
+    try {
+      Set<Long> winners =
+          target.ordered(row).stream()
+              .flatMap(it -> earlierClaims(tx.row(it)))
+              .map(RowImage::keyHash)
+              .collect(Collectors.toSet());
+      return row.stored().stream()
+              .noneMatch(it -> Collections.disjoint(unique, RowPatches.differing(it, version)))
+          && earlierClaims(row).noneMatch(it -> winners.contains(it.keyHash()))
+          && row.colliders().stream()
+              .allMatch(
+                  it -> it.pending().isPresent() && !partial.containsKey(it.image().keyHash()));
+    } catch (RowRefusedException e) {
+      return false; // an index's expression fails for it
+    }
+  }
+
+  private void storedInPart(Loss loss, RowImage row) {
+    lost.remove(loss.row().keyHash());
+    partial.put(loss.row().keyHash(), loss);
+    restored.put(loss, row);
   }
 
   /** Stores the row without the values that collide, unless another row has to yield for that. */
@@ -343,12 +424,7 @@ final class UniqueRepair {
       return row;
     }
     repairs.send(tx.row(loss.row()), loss.row().plain());
-    if (!repairs.write(row.get())) {
-      return Optional.empty();
-    }
-    lost.remove(loss.row().keyHash());
-    partial.put(loss.row().keyHash(), loss);
-    return row;
+    return row.filter(repairs::write);
   }
 
   /** A restoration with those new values that no other row has; empty if there are none. */
@@ -374,13 +450,9 @@ final class UniqueRepair {
   }
 
   /** Later writes that have taken the former values are undone as well, if all of them can be. */
-  private boolean makeRoom(RowImage restored) {
-    if (!restored.tombstone() && !tx.row(restored).parkedColliders().isEmpty()) {
-      return false;
-    }
+  private boolean makeRoom(RowImage version) {
     List<Loss> takers = new ArrayList<>();
-    for (ReplicaRow other :
-        restored.tombstone() ? List.<ReplicaRow>of() : tx.row(restored).colliders()) {
+    for (ReplicaRow other : tx.row(version).colliders()) {
       RowImage row = other.image();
       boolean pending = other.pending().isPresent();
       Loss partly = partial.get(row.keyHash());
@@ -394,8 +466,11 @@ final class UniqueRepair {
             !pending
                 ? replaced(row)
                 : Stream.concat(
-                    earlier.beforePending(row), applying.own() ? replaced(row) : Stream.empty());
-        Loss loss = new Loss(row, restored, restorations(row, versions), !pending);
+                    earlier
+                        .beforePending(row)
+                        .map(it -> it.tombstone() ? earlier.underFormerKey(row).orElse(it) : it),
+                    applying.own() ? replaced(row) : Stream.empty());
+        Loss loss = new Loss(row, version, restorations(row, versions), !pending);
         if (loss.restorations().isEmpty()) {
           return false;
         }
