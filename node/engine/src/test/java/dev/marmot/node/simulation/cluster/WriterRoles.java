@@ -38,6 +38,10 @@ final class WriterRoles {
   private final Set<Integer> drained = new HashSet<>();
   private WriterTerm term = WriterTerm.NONE;
   private @Nullable Switch wanted;
+
+  /** Outlasts {@link #wanted}, which ends when any node has applied the term. */
+  private @Nullable Switch last;
+
   private long drainedAt;
   private long unmergedUpTo;
 
@@ -77,6 +81,7 @@ final class WriterRoles {
     }
     int primary = term.primary() == server.id ? 0 : server.id;
     wanted = new Switch(term, primary, forced);
+    last = wanted;
     drained.clear();
     drainedAt = -1;
     unmergedUpTo = Long.MAX_VALUE;
@@ -95,8 +100,10 @@ final class WriterRoles {
   void keepUnsentIfAllWait() {
     List<SqliteServer> fenced =
         servers.stream().filter(it -> it.process().applier.fencing().isDue()).toList();
-    if (wanted != null
-        && wanted.forced()
+    if (last != null
+        && last.forced()
+        && last.primary() != 0
+        && servers.get(last.primary() - 1).process().applier.state().writers().equals(last.from())
         && fenced.size() == servers.size() - 1
         && servers.stream().allMatch(it -> it.process().snapshotNeeded().isPresent())) {
       SqliteProcess process = fenced.get(0).process();
