@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Keeps an old row that was moved to a parent which is gone
@@ -78,12 +79,14 @@ final class MoveUndo {
     boolean pending = gone.pending().isPresent();
     // No other node can undo a pending delete, so that write must not yield.
     Repairs writes = pending ? new Repairs(tx, target, false) : repairs;
-    return Optional.ofNullable(deleted.get(parent.keyHash()))
-            .or(() -> target.inFlight(gone).stream().findFirst())
-            .or(() -> pending ? target.ordered(gone) : Optional.empty())
+    RowImage last = deleted.get(parent.keyHash());
+    Stream<RowImage> versions =
+        last == null && pending
+            ? Stream.concat(target.inFlight(gone).stream(), target.ordered(gone).stream())
+            : Stream.ofNullable(last);
+    return versions
             .filter(it -> !it.tombstone() && target.foreignKeys().missingParentsOf(it).isEmpty())
-            .filter(writes::write)
-            .isPresent()
+            .anyMatch(writes::write)
         && back.add(parent.keyHash());
   }
 }
