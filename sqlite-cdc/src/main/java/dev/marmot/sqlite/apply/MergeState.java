@@ -132,13 +132,20 @@ public final class MergeState {
     if (images != null && images.unscanned(newest) > few) {
       Statements.execute(connection, "BEGIN");
       try {
-        if (tracker.current() && tracker.isKnown()) {
-          images.scan(view(), ChangeLog.newest(connection));
-        }
+        var unused = scanAll();
       } finally {
         Waiting.undo(connection);
       }
     }
+  }
+
+  /** Reads the log as far as the open transaction sees it; false if that sees another schema. */
+  boolean scanAll() throws SQLException {
+    boolean known = tracker.current() && tracker.isKnown();
+    if (known && images != null) {
+      images.scan(view(), ChangeLog.newest(connection));
+    }
+    return known;
   }
 
   private LogView view() {

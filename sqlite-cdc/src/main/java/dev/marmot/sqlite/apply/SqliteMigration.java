@@ -58,11 +58,11 @@ public final class SqliteMigration implements PreparedMigration {
   public ApplyTransaction begin() {
     try {
       side.scanLog();
-      Optional<AppliedSchema> applied = schema.tryBegin();
+      Optional<AppliedSchema> applied = schema.tryBegin(side::scanLogUnderLock);
       while (applied.isEmpty()) {
         schema.prepare();
         side.scanLog();
-        applied = schema.tryBegin();
+        applied = schema.tryBegin(side::scanLogUnderLock);
       }
       if (schema.isOpen()) {
         side.beginMigration(MigrationState.of(applied.get()));

@@ -353,12 +353,21 @@ public final class WriteSide implements AutoCloseable {
     keys.begin();
   }
 
-  /** Call before a schema change, whose transaction reads no pending key's history. */
+  /** Call before a schema change takes the lock, to leave little to {@link #scanLogUnderLock}. */
   void scanLog() throws SQLException {
     if (merging.isActive()) {
       refresh();
       merging.scanAhead(newestSeq.number(0), 0);
     }
+  }
+
+  /**
+   * Gives every pending key its history, which cannot be read once the tables are converted.
+   *
+   * @return false if the schema has changed since {@link #scanLog}
+   */
+  boolean scanLogUnderLock() throws SQLException {
+    return !merging.isActive() || merging.scanAll();
   }
 
   /** The next {@link #begin} continues the open transaction, which has changed the schema. */

@@ -61,16 +61,18 @@ public final class SchemaTransaction implements AutoCloseable {
    * committed at once, so that the change log is not read again under the lock; any other leaves
    * the transaction open.
    *
+   * @param ready runs under the lock, before the conversion; false if it finds another schema
    * @return empty if the application has changed the schema since {@link #prepare}: prepare again
    */
-  public Optional<AppliedSchema> tryBegin() throws SQLException {
+  public Optional<AppliedSchema> tryBegin(Waiting.Action<Boolean> ready) throws SQLException {
     Beforehand tables = Objects.requireNonNull(prepared);
     file.gate.lock();
     locked = true;
     Waiting.lock(file.connection, "change the schema");
     KnownFile known = file.gate.known();
     if (!Header.read(file.connection).equals(known.header())
-        || !tables.tables().isFor(known.schema())) {
+        || !tables.tables().isFor(known.schema())
+        || !ready.run()) {
       release();
       return Optional.empty();
     }
@@ -134,7 +136,7 @@ public final class SchemaTransaction implements AutoCloseable {
   public void run() throws SQLException {
     do {
       prepare();
-    } while (tryBegin().isEmpty());
+    } while (tryBegin(() -> true).isEmpty());
     if (locked) {
       commit();
     }

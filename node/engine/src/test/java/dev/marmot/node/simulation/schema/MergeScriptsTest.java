@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.sqlite.BusyHandler;
 
 /** Plays {@code merge-rules.txt}, which explains its words. */
 @Tag("slow")
@@ -176,6 +177,7 @@ final class MergeScriptsTest {
       case "applies" -> node.catchUp();
       case "fails" -> node.failToApply();
       case "races" -> race(node, cluster.file(node.id), words[2]);
+      case "overlaps" -> overlap(node, cluster.file(node.id), words[2]);
       case "refuses" -> node.store().refuseWrites(Optional.of("standby"));
       case "leads" -> cluster.makePrimary(node.id);
       case "keeps" -> node.applier().fencing().waive(node.store(), Long.MAX_VALUE);
@@ -218,7 +220,7 @@ final class MergeScriptsTest {
     node.deliver(Integer.MAX_VALUE);
     long position = node.store().state().position();
     CompletableFuture<Void> applied;
-    synchronized (Pins.of(node.store())) {
+    synchronized (StoreParts.readSnapshot(node.store())) {
       applied = CompletableFuture.runAsync(node::step);
       Awaitility.await()
           .pollInterval(Duration.ofMillis(1))
@@ -226,6 +228,20 @@ final class MergeScriptsTest {
       Shop.execute(file, sql);
     }
     applied.get();
+  }
+
+  /** Opens a transaction, and commits it when the applier next waits for the write lock. */
+  private static void overlap(MigratingNode node, Connection file, String sql) throws Exception {
+    Shop.execute(file, "BEGIN IMMEDIATE; " + sql);
+    BusyHandler.setHandler(
+        StoreParts.writeConnection(node.store()),
+        new BusyHandler() {
+          @Override
+          protected int callback(int before) throws SQLException {
+            Shop.execute(file, "COMMIT");
+            return 1;
+          }
+        });
   }
 
   private static void restoreUnit(MigratingNode node, String how) {
