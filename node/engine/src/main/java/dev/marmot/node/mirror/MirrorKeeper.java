@@ -216,6 +216,10 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   @Override
   public void prepare() {
     if (merges() && needsMaking()) {
+      if (following == null && failure == null) {
+        // Otherwise a VACUUM postpones the mirror until a former standby accepts writes.
+        store.captureSchemaChange();
+      }
       attempt(this::checkDamage);
       attempt(this::make);
     }

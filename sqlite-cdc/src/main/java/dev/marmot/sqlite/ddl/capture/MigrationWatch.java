@@ -67,7 +67,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private final AtomicInteger unwatchedRebuilds = new AtomicInteger();
   private volatile KnownFile known;
   private @Nullable KnownFile uncommitted;
-  private long settledVersion = -1;
+  private volatile long settledVersion = -1;
   private volatile boolean adopting;
   private volatile @Nullable Quiet quiet;
   private @Nullable WriteTurn turn;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.apply.MirrorGate;
+import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.sqlite.Snapshot;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,6 +124,33 @@ final class MirrorKeeperTest {
 
       assertThat(Shop.read(cluster.file(2), "SELECT id FROM user WHERE login=-1")).hasSize(2);
       assertMerges(cluster);
+    }
+  }
+
+  @Test
+  void vacuumDuringASwitchToAllWriters_laterUpdatesMerge() throws Exception {
+    try (MergingCluster cluster = cluster(3)) {
+      MigratingNode node = cluster.node(1);
+      cluster.makePrimary(2);
+      cluster.rest();
+      node.mirror().maintain(node.store()::sync);
+      assertThat(node.mirrorDirectory()).isEmptyDirectory();
+      node.applier().follow(MirrorGate.NONE); // so that VACUUM comes between term and mirror
+      cluster.node(2).propose(EntryBuilder.term(node.applier().state().writers(), 0, false));
+      cluster.rest();
+      Shop.execute(cluster.file(1), "VACUUM");
+
+      node.applier().follow(node.mirror());
+      node.step();
+
+      Shop.execute(cluster.file(1), "UPDATE user SET login=1");
+      Shop.execute(cluster.file(2), "UPDATE user SET password=2");
+      cluster.order(2);
+      cluster.order(1);
+      cluster.rest();
+      assertThat(cluster.converged(List.of("user")))
+          .hasSize(3)
+          .allMatch(row -> row.subList(3, 5).equals(List.of("2", "1")));
     }
   }
 
