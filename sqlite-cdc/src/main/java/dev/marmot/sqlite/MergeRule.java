@@ -24,5 +24,7 @@ public enum MergeRule {
   /** An old row would be deleted because another row has got the same UNIQUE value. */
   FIRST_CLAIM_WINS,
   /** Concurrent changes of a counter would together violate its CHECK. */
-  SUMS_ARE_CHECKED
+  SUMS_ARE_CHECKED,
+  /** A commit just before a schema change takes the write lock would have no before-image. */
+  SCAN_UNDER_LOCK
 }

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -367,7 +368,7 @@ public final class WriteSide implements AutoCloseable {
    * @return false if the schema has changed since {@link #scanLog}
    */
   boolean scanLogUnderLock() throws SQLException {
-    return !merging.isActive() || merging.scanAll();
+    return !merging.isActive() || !options.keeps(MergeRule.SCAN_UNDER_LOCK) || merging.scanAll();
   }
 
   /** The next {@link #begin} continues the open transaction, which has changed the schema. */

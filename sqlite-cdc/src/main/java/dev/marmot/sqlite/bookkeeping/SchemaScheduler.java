@@ -19,6 +19,9 @@ public interface SchemaScheduler {
     return false;
   }
 
+  /** The applier is about to take the write lock to change the schema or Marmot's triggers. */
+  default void beforeLock() {}
+
   /** Waits between two looks at a schema that is changing. */
   default void sleep(Duration time) throws InterruptedException {
     Thread.sleep(time.toMillis()); // the end of a migration raises no event

@@ -199,6 +199,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   @Override
   public void lock() {
+    pace.scheduler().beforeLock();
     lock.lock();
   }
 

@@ -33,7 +33,9 @@ enum Fault {
    * The primary loses links, so that its lease expires. Without one, a switch to a primary is
    * forced.
    */
-  FAILOVER;
+  FAILOVER,
+  /** The application commits just before Marmot takes the write lock for a schema change. */
+  LOCK_RACE;
 
   static Set<Fault> draw(RandomGenerator random) {
     double share = random.nextDouble();

@@ -31,6 +31,7 @@ import java.util.stream.IntStream;
 final class Simulator implements AutoCloseable {
   private static final int ROUNDS = 8;
   private static final int SHARDS = 4;
+  private static final int LOCK_RACES = 20;
 
   /** Simulated seconds within which a healed cluster must be idle. */
   private static final int RECOVERY_SECONDS = 100;
@@ -76,6 +77,7 @@ final class Simulator implements AutoCloseable {
       faults = mostOf(mix.faults());
       log.note("round " + round + ", faults: " + faults);
       applications.begin(workloads, roles.primary());
+      servers.forEach(it -> it.raceLocks(faults.contains(Fault.LOCK_RACE) ? LOCK_RACES : 0));
       if (faults.contains(Fault.FAILOVER) && mix.workloads().contains(Workload.MODE_SWITCHES)) {
         elections =
             Optional.of(
@@ -183,6 +185,7 @@ final class Simulator implements AutoCloseable {
       case UNREADABLE_LOG -> server.raft.reopenLog(random);
       case ELECTION -> raft.elect(random);
       case LOSSY_NETWORK -> raft.step(random);
+      case LOCK_RACE -> server.raceLocks(LOCK_RACES);
       case SLOW_DISKS -> raft.slowDisks(true);
       case COMPACTION -> {
         raft.compact(true);

@@ -52,6 +52,7 @@ final class SqliteServer implements Interrupted.Listener {
   private final List<Unconfirmed> unconfirmed = new ArrayList<>();
   private @Nullable SqliteProcess process;
   private boolean racing;
+  private int lockRaces;
 
   /** On a new server, the application starts once the node has become ready. */
   private boolean joining;
@@ -71,6 +72,7 @@ final class SqliteServer implements Interrupted.Listener {
     this.applications = applications;
     this.random = random;
     this.log = log;
+    time.runBeforeLocks(this::beforeLock);
     KeyPolicy.setForAll(file);
     new ClusterSettings(0, Set.of(1, 2, 3), SharedOptions.DEFAULT).saveAsFirst(file);
     String counters =
@@ -136,6 +138,20 @@ final class SqliteServer implements Interrupted.Listener {
   /** The application commits between Marmot's next decision and its transaction. */
   void race() {
     racing = true;
+  }
+
+  /** The application commits before so many of the next schema locks, also while nodes recover. */
+  void raceLocks(int count) {
+    lockRaces = count;
+  }
+
+  private void beforeLock() {
+    if (lockRaces > 0) {
+      lockRaces--;
+      note("waits for the write lock");
+      write();
+      write();
+    }
   }
 
   /** Answers the application's waiting flushes. */

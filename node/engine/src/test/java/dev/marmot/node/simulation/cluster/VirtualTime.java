@@ -12,6 +12,7 @@ import java.time.InstantSource;
 public final class VirtualTime implements InstantSource, SchemaScheduler {
   private Instant now = Instant.EPOCH;
   private Runnable background = () -> {};
+  private Runnable beforeLock = () -> {};
 
   @Override
   public Instant instant() {
@@ -27,6 +28,15 @@ public final class VirtualTime implements InstantSource, SchemaScheduler {
   @Override
   public void sleep(Duration time) {
     now = now.plus(time);
+  }
+
+  @Override
+  public void beforeLock() {
+    beforeLock.run();
+  }
+
+  void runBeforeLocks(Runnable action) {
+    beforeLock = action;
   }
 
   /** Advances the read snapshot of the store that was opened last. */
