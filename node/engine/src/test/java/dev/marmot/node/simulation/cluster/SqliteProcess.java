@@ -54,6 +54,7 @@ final class SqliteProcess implements AutoCloseable {
   final Skips skips;
   final MirrorKeeper mirror;
   private final int id;
+  private final Interrupted.Listener disk;
   private final ProtocolRules rules;
   private final ReplicaStore watched;
   private final ChunkIndex chunks;
@@ -65,6 +66,7 @@ final class SqliteProcess implements AutoCloseable {
 
   SqliteProcess(SqliteServer server, Mix mix, RandomGenerator random) {
     id = server.id;
+    disk = server;
     ProtocolRules all = ProtocolRules.ALL;
     rules =
         new ProtocolRules(
@@ -237,7 +239,16 @@ final class SqliteProcess implements AutoCloseable {
 
   boolean install(Snapshot snapshot) {
     endDonation();
-    return applier.install(interrupted.aroundInstall(store), snapshot, false);
+    long position = snapshot.state().position();
+    boolean behind = mirror.position().orElse(position) < position;
+    try {
+      return applier.install(interrupted.aroundInstall(store), snapshot, false);
+    } finally {
+      // The keeper syncs the file before it replaces the mirror, but not through the watched store.
+      if (behind && mirror.position().orElse(-1) == position) {
+        disk.synced();
+      }
+    }
   }
 
   /** Whether everything in the file is in the order log, and applied here. */
