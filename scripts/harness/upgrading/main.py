@@ -10,10 +10,11 @@ from ..node import SCRIPTS
 from . import fixture, format_one, rolling, rolling_directory, rolling_modes
 
 # By the format that each writes.
-RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14"}
+RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d"}
 # By format, from the first that has modes.
 SCENARIOS = {3: ["all", "primary"], 4: ["all", "primary", "directory", "long-names"]}
-FIXTURES = {3: ["all", "primary"], 4: ["all", "primary", "directory", "init"]}
+FIXTURES = {3: ["all", "primary"], 4: ["all", "primary", "directory", "init"],
+            5: ["all", "primary", "directory", "init"]}
 
 
 def build(commit: str, folder: str) -> str:

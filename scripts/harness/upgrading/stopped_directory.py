@@ -53,7 +53,7 @@ def make(home: Path, old: str) -> None:
             _create(root)
         cluster.store(one, "sent/upload")
         plain.store("sent/upload")
-        wait(lambda: any(store.glob("*/snapshots/*.json")), "the first snapshot")
+        wait(lambda: any(store.glob("*/snapshots/**/*.json")), "the first snapshot")
         barrier(three)
         three.stop()
         for root in one.data, expected:

@@ -78,7 +78,6 @@ class _Stopped:
     def _commit(self, locked: Node, sql: str) -> None:
         """Writes on node 1 and on the plain file, and returns when the locked node knows that this is committed."""
         self.oracle.write(self.one, f"BEGIN; {sql}; COMMIT")
-        self.one.ask("/api/v1/position", 60)
         await_committed(self.one, locked)
 
     def _write_unsent(self, node: Node) -> None:
