@@ -4,10 +4,17 @@
 
   <groupId>dev.marmot</groupId>
   <artifactId>marmot</artifactId>
-  <version>1.1.0</version>
+  <version>1.2.0</version>
   <packaging>pom</packaging>
   <name>Marmot</name>
   <description>A sidecar that replicates SQLite files between servers.</description>
+
+  <licenses>
+    <license>
+      <name>MIT</name>
+      <url>https://opensource.org/license/mit</url>
+    </license>
+  </licenses>
 
   <modules>
     <module>proto</module>
@@ -28,7 +35,7 @@
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.42.0</errorprone.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
-    <grpc.version>1.83.1</grpc.version>
+    <grpc.version>1.85.1</grpc.version>
     <guava.version>33.6.0-jre</guava.version>
     <hash4j.version>0.26.0</hash4j.version>
     <jackson.version>2.21.9</jackson.version>
@@ -40,7 +47,9 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <micrometer.version>1.18.0</micrometer.version>
-    <logback.version>1.6.6</logback.version>
+    <!-- Newer ones need a newer Maven. -->
+    <license-plugin.version>2.7.1</license-plugin.version>
+    <logback.version>1.6.8</logback.version>
     <maven.compiler.release>17</maven.compiler.release>
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -60,13 +69,13 @@
     <sqlite.version>3.54.1.0</sqlite.version>
     <!-- Most tests are over before the second compiler has paid off. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
-    <!-- A JUnit tag expression; see the profiles "slow" and "named-tests". -->
-    <test.tags>!slow</test.tags>
+    <!-- A JUnit tag expression; see the profiles "ci", "slow" and "named-tests". -->
+    <test.tags>!ci &amp; !slow</test.tags>
     <uplot.version>1.6.30</uplot.version>
-    <vertx.version>5.0.12</vertx.version>
-    <!-- The gRPC, schema and annotation modules, which run on any Vert.x 5.0 core. -->
+    <vertx.version>5.2.3</vertx.version>
+    <!-- The gRPC, schema and annotation modules, which the tests run on the newer core. -->
     <vertx-modules.version>5.0.7</vertx-modules.version>
-    <zstd.version>1.5.7-14</zstd.version>
+    <zstd.version>1.6.0-1</zstd.version>
   </properties>
 
   <dependencyManagement>
@@ -385,6 +394,11 @@
           <version>2.9.3</version>
         </plugin>
         <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>${license-plugin.version}</version>
+        </plugin>
+        <plugin>
           <groupId>org.vafer</groupId>
           <artifactId>jdeb</artifactId>
           <version>1.15</version>
@@ -401,6 +415,8 @@
             </environmentVariables>
             <forkCount>2</forkCount>
             <groups>${test.tags}</groups>
+            <!-- Tests provoke failures, whose logs go to target/surefire-reports. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <!-- The longest classes have late names, and should begin early. -->
             <runOrder>reversealphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -412,6 +428,8 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
+            <groups>${test.tags}</groups>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -424,8 +442,6 @@
         <version>3.16.0</version>
         <configuration>
           <parameters>true</parameters>
-          <!-- The names of local variables would add 250 KB to the jar. -->
-          <debuglevel>source,lines</debuglevel>
           <showWarnings>true</showWarnings>
           <fork>false</fork>
           <proc>none</proc>
@@ -484,6 +500,10 @@
                     <exclude>com.github.luben:zstd-jni:(,1.5.7-14)</exclude>
                     <exclude>com.fasterxml.jackson.core:jackson-core:(,2.21.9)</exclude>
                   </excludes>
+                  <includes>
+                    <!-- It has version numbers of its own. -->
+                    <include>io.netty:netty-tcnative-classes</include>
+                  </includes>
                 </bannedDependencies>
                 <enforceBytecodeVersion>
                   <maxJdkVersion>17</maxJdkVersion>
@@ -608,6 +628,14 @@
       </properties>
     </profile>
     <profile>
+      <!-- Only the tests with the tag "ci": they take longer, or need sqlite3, Python or Git. -->
+      <id>ci</id>
+      <properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+        <test.tags>ci &amp; !slow</test.tags>
+      </properties>
+    </profile>
+    <profile>
       <!-- Only the tests with the tag "slow", which the default build leaves out. -->
       <id>slow</id>
       <properties>
@@ -624,6 +652,7 @@
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <skipITs>false</skipITs>
         <skipTests>true</skipTests>
+        <test.tags>any() | none()</test.tags>
       </properties>
     </profile>
   </profiles>

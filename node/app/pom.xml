@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.marmot</groupId>
     <artifactId>marmot-node-parent</artifactId>
-    <version>1.1.0</version>
+    <version>1.2.0</version>
   </parent>
 
   <artifactId>marmot-app</artifactId>
@@ -150,7 +150,7 @@
             </goals>
             <configuration>
               <forkCount>1</forkCount>
-              <groups>alone</groups>
+              <groups>alone &amp; (${test.tags})</groups>
             </configuration>
           </execution>
         </executions>
@@ -169,6 +169,9 @@
               <artifactSet>
                 <excludes>
                   <exclude>org.apache.ratis:*</exclude>
+                  <!-- Annotations that only compilers read. -->
+                  <exclude>com.google.code.findbugs:jsr305</exclude>
+                  <exclude>org.codehaus.mojo:animal-sniffer-annotations</exclude>
                 </excludes>
               </artifactSet>
               <filters>
@@ -180,181 +183,6 @@
                   </excludes>
                 </filter>
                 <filter>
-                  <artifact>com.google.guava:guava</artifact>
-                  <excludes>
-                    <exclude>com/google/common/eventbus/**</exclude>
-                    <exclude>com/google/common/graph/**</exclude>
-                    <exclude>com/google/common/reflect/**</exclude>
-                    <exclude>com/google/common/net/InternetDomainName*</exclude>
-                    <exclude>com/google/thirdparty/**</exclude>
-                    <exclude>com/google/common/util/concurrent/ClosingFuture*</exclude>
-                    <exclude>com/google/common/util/concurrent/CycleDetectingLockFactory*</exclude>
-                    <exclude>com/google/common/util/concurrent/ServiceManager*</exclude>
-                    <exclude>com/google/common/util/concurrent/AbstractScheduledService*</exclude>
-                    <exclude>com/google/common/collect/ArrayTable*</exclude>
-                    <exclude>com/google/common/collect/TreeRangeMap*</exclude>
-                    <exclude>com/google/common/collect/HashBiMap*</exclude>
-                    <exclude>com/google/common/collect/TreeMultiset*</exclude>
-                    <exclude>com/google/common/collect/LinkedListMultimap*</exclude>
-                    <exclude>com/google/common/collect/MinMaxPriorityQueue*</exclude>
-                    <exclude>com/google/common/base/Functions*</exclude>
-                    <exclude>com/google/common/collect/AbstractBiMap*</exclude>
-                    <exclude>com/google/common/collect/CompactHashMap*</exclude>
-                    <exclude>com/google/common/collect/ConcurrentHashMultiset*</exclude>
-                    <exclude>com/google/common/collect/DenseImmutableTable*</exclude>
-                    <exclude>com/google/common/collect/ImmutableSortedMultiset*</exclude>
-                    <exclude>com/google/common/collect/LinkedHashMultimap*</exclude>
-                    <exclude>com/google/common/collect/StandardTable*</exclude>
-                    <exclude>com/google/common/collect/Tables*</exclude>
-                    <exclude>com/google/common/collect/TreeTraverser*</exclude>
-                    <exclude>com/google/common/hash/BloomFilter*</exclude>
-                    <exclude>com/google/common/io/MoreFiles*</exclude>
-                    <exclude>com/google/common/math/Quantiles*</exclude>
-                    <exclude>com/google/common/net/MediaType*</exclude>
-                    <exclude>com/google/common/primitives/Immutable*Array*</exclude>
-                    <exclude>com/google/common/primitives/UnsignedBytes*</exclude>
-                    <exclude>com/google/common/util/concurrent/AbstractService*</exclude>
-                    <exclude>com/google/common/util/concurrent/Striped*</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.google.api.grpc:proto-google-common-protos</artifact>
-                  <includes>
-                    <include>com/google/api/Annotations*</include>
-                    <include>com/google/api/CustomHttp*</include>
-                    <include>com/google/api/Http*</include>
-                    <include>com/google/rpc/Status*</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <!-- JSON is written by others. -->
-                  <artifact>com.google.protobuf:protobuf-java-util</artifact>
-                  <excludes>
-                    <exclude>com/google/protobuf/util/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.google.code.gson:gson</artifact>
-                  <excludes>
-                    <exclude>com/google/gson/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.netty:netty-codec-http</artifact>
-                  <excludes>
-                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
-                    <exclude>io/netty/handler/codec/spdy/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.micrometer:micrometer-core</artifact>
-                  <excludes>
-                    <exclude>io/micrometer/core/instrument/binder/cache/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/commonspool2/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/db/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/grpc/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/h*/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/jersey/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/jetty/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/jpa/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/k*/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/mongodb/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/n*/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/okhttp3/**</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/tomcat/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- This and the next four: parts that no class in use refers to. -->
-                  <artifact>com.google.protobuf:protobuf-java</artifact>
-                  <excludes>
-                    <exclude>com/google/protobuf/compiler/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.dynatrace.hash4j:hash4j</artifact>
-                  <excludes>
-                    <exclude>com/dynatrace/hash4j/distinctcount/**</exclude>
-                    <exclude>com/dynatrace/hash4j/similarity/**</exclude>
-                    <exclude>com/dynatrace/hash4j/util/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.nats:jnats</artifact>
-                  <excludes>
-                    <exclude>io/nats/service/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.netty:netty-codec-compression</artifact>
-                  <excludes>
-                    <exclude>io/netty/handler/codec/compression/Bzip2*</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>io.netty:netty-transport</artifact>
-                  <excludes>
-                    <exclude>io/netty/channel/pool/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Only metrics are pushed. -->
-                  <artifact>io.micrometer:micrometer-registry-otlp</artifact>
-                  <excludes>
-                    <exclude>**/exporter/**/logs/**</exclude>
-                    <exclude>**/exporter/**/trace*/**</exclude>
-                    <exclude>**/proto/**/profiles/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Metrics are asked for as text. -->
-                  <artifact>io.prometheus:prometheus-metrics-exposition-formats</artifact>
-                  <excludes>
-                    <exclude>io/prometheus/**</exclude>
-                  </excludes>
-                </filter>
-                <!-- Native libraries for Linux, Alpine and macOS on 64-bit processors of Intel and ARM. -->
-                <filter>
-                  <artifact>org.xerial:sqlite-jdbc</artifact>
-                  <excludes>
-                    <exclude>org/sqlite/native/*/arm/**</exclude>
-                    <exclude>org/sqlite/native/*/armv*/**</exclude>
-                    <exclude>org/sqlite/native/*/ppc64/**</exclude>
-                    <exclude>org/sqlite/native/*/riscv64/**</exclude>
-                    <exclude>org/sqlite/native/*/x86/**</exclude>
-                    <exclude>org/sqlite/native/FreeBSD/**</exclude>
-                    <exclude>org/sqlite/native/Linux-Android/**</exclude>
-                    <exclude>org/sqlite/native/Windows/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <artifact>com.github.luben:zstd-jni</artifact>
-                  <excludes>
-                    <exclude>aix/**</exclude>
-                    <exclude>freebsd/**</exclude>
-                    <exclude>linux/arm/**</exclude>
-                    <exclude>linux/i386/**</exclude>
-                    <exclude>linux/loongarch64/**</exclude>
-                    <exclude>linux/mips64/**</exclude>
-                    <exclude>linux/ppc64*/**</exclude>
-                    <exclude>linux/riscv64/**</exclude>
-                    <exclude>linux/s390x/**</exclude>
-                    <exclude>win/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Only Linux is called. JNA's native code names its classes, so they cannot be relocated. -->
-                  <artifact>net.java.dev.jna:jna</artifact>
-                  <includes>
-                    <include>com/sun/jna/*.class</include>
-                    <include>com/sun/jna/internal/**</include>
-                    <include>com/sun/jna/ptr/**</include>
-                    <include>com/sun/jna/linux-aarch64/**</include>
-                    <include>com/sun/jna/linux-x86-64/**</include>
-                    <include>META-INF/AL2.0</include>
-                  </includes>
-                </filter>
-                <filter>
                   <artifact>*:*</artifact>
                   <excludes>
                     <exclude>META-INF/*.SF</exclude>
@@ -364,136 +192,10 @@
                     <exclude>META-INF/maven/**</exclude>
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/proguard/**</exclude>
-                    <exclude>**/package-info.class</exclude>
-                    <!-- Packages that no class in use refers to. -->
-                    <exclude>ch/qos/logback/classic/tyler/*</exclude>
-                    <exclude>ch/qos/logback/core/testUtil/*</exclude>
-                    <exclude>com/dynatrace/hash4j/consistent/*</exclude>
-                    <exclude>com/dynatrace/hash4j/random/*</exclude>
-                    <exclude>com/exceptionfactory/jagged/framework/armor/*</exclude>
-                    <exclude>com/fasterxml/jackson/core/filter/*</exclude>
-                    <exclude>com/google/common/escape/*</exclude>
-                    <exclude>io/micrometer/common/annotation/*</exclude>
-                    <exclude>io/micrometer/core/aop/*</exclude>
-                    <exclude>io/micrometer/core/instrument/dropwizard/*</exclude>
-                    <exclude>io/micrometer/core/instrument/observation/*</exclude>
-                    <exclude>io/micrometer/observation/aop/*</exclude>
-                    <exclude>io/micrometer/observation/transport/*</exclude>
-                    <exclude>io/micrometer/registry/otlp/**/api/baggage/**</exclude>
-                    <exclude>io/netty/buffer/search/*</exclude>
-                    <exclude>io/netty/channel/local/*</exclude>
-                    <exclude>io/netty/channel/oio/*</exclude>
-                    <exclude>io/netty/channel/socket/oio/*</exclude>
-                    <exclude>io/netty/handler/codec/http/cors/*</exclude>
-                    <exclude>io/netty/handler/codec/serialization/*</exclude>
-                    <exclude>io/netty/handler/codec/socks/*</exclude>
-                    <exclude>io/netty/handler/ipfilter/*</exclude>
-                    <exclude>io/netty/handler/pcap/*</exclude>
-                    <exclude>io/prometheus/metrics/core/metrics/*</exclude>
-                    <exclude>io/smallrye/common/cpu/*</exclude>
-                    <exclude>io/smallrye/common/expression/*</exclude>
-                    <exclude>io/smallrye/common/function/*</exclude>
-                    <exclude>io/smallrye/common/net/*</exclude>
-                    <exclude>io/smallrye/common/ref/*</exclude>
-                    <exclude>org/wildfly/common/archive/*</exclude>
-                    <exclude>org/wildfly/common/context/*</exclude>
-                    <exclude>org/wildfly/common/flags/*</exclude>
-                    <exclude>org/wildfly/common/function/*</exclude>
-                    <exclude>org/wildfly/common/net/*</exclude>
-                    <exclude>org/wildfly/common/ref/*</exclude>
-                    <exclude>org/wildfly/common/rpc/*</exclude>
-                    <exclude>org/wildfly/common/selector/*</exclude>
-                    <exclude>org/wildfly/common/xml/*</exclude>
-                    <!-- Classes that none in use refers to. -->
-                    <exclude>ch/qos/logback/core/boolex/ExpressionPropertyCondition*</exclude>
-                    <exclude>com/google/api/HttpBody*</exclude>
-                    <exclude>com/google/common/base/CaseFormat*</exclude>
-                    <exclude>com/google/common/base/Finalizable*</exclude>
-                    <exclude>com/google/common/collect/*ClassToInstanceMap*</exclude>
-                    <exclude>com/google/common/collect/*ImmutableTable*</exclude>
-                    <exclude>com/google/common/collect/AbstractTable*</exclude>
-                    <exclude>com/google/common/collect/CompactLinkedHashMap*</exclude>
-                    <exclude>com/google/common/collect/EnumMultiset*</exclude>
-                    <exclude>com/google/common/collect/ForwardingNavigableMap*</exclude>
-                    <exclude>com/google/common/collect/TableCollectors*</exclude>
-                    <exclude>com/google/common/collect/TreeBasedTable*</exclude>
-                    <exclude>com/google/common/io/File*</exclude>
-                    <exclude>com/google/common/io/TempFileCreator*</exclude>
-                    <exclude>com/google/common/math/*Stats*</exclude>
-                    <exclude>com/google/common/math/BigIntegerMath*</exclude>
-                    <exclude>com/google/common/math/LinearTransformation*</exclude>
-                    <exclude>com/google/common/primitives/Booleans*</exclude>
-                    <exclude>com/google/common/primitives/Doubles*</exclude>
-                    <exclude>com/google/common/primitives/Floats*</exclude>
-                    <exclude>com/google/common/util/concurrent/*RateLimiter*</exclude>
-                    <exclude>com/google/common/util/concurrent/Atomic*</exclude>
-                    <exclude>com/google/common/util/concurrent/ExecutionSequencer*</exclude>
-                    <exclude>com/google/common/util/concurrent/Monitor*</exclude>
-                    <exclude>com/google/protobuf/*Int??Value*</exclude>
-                    <exclude>com/google/protobuf/Api*</exclude>
-                    <exclude>com/google/protobuf/B*Value*</exclude>
-                    <exclude>com/google/protobuf/DoubleValue*</exclude>
-                    <exclude>com/google/protobuf/Enum*</exclude>
-                    <exclude>com/google/protobuf/Field$*</exclude>
-                    <exclude>com/google/protobuf/Field.class</exclude>
-                    <exclude>com/google/protobuf/FieldMask*</exclude>
-                    <exclude>com/google/protobuf/FloatValue*</exclude>
-                    <exclude>com/google/protobuf/ListValue*</exclude>
-                    <exclude>com/google/protobuf/Method*</exclude>
-                    <exclude>com/google/protobuf/Mixin*</exclude>
-                    <exclude>com/google/protobuf/Option*</exclude>
-                    <exclude>com/google/protobuf/SourceContext*</exclude>
-                    <exclude>com/google/protobuf/StringValue*</exclude>
-                    <exclude>com/google/protobuf/Struct$*</exclude>
-                    <exclude>com/google/protobuf/Struct.class</exclude>
-                    <exclude>com/google/protobuf/Type$*</exclude>
-                    <exclude>com/google/protobuf/Type.class</exclude>
-                    <exclude>com/google/protobuf/Value*</exclude>
-                    <exclude>dev/marmot/shaded/ratis/proto/ExperimentsProtos*</exclude>
-                    <exclude>io/grpc/InternalChannelz*</exclude>
-                    <exclude>io/grpc/LoadBalancer*</exclude>
-                    <exclude>io/grpc/Tls*Credentials*</exclude>
-                    <exclude>io/micrometer/core/instrument/binder/logging/Log4j2*</exclude>
-                    <exclude>io/micrometer/core/instrument/logging/*</exclude>
-                    <exclude>io/micrometer/core/util/internal/logging/*</exclude>
-                    <exclude>io/micrometer/registry/otlp/**/metrics/Sdk*</exclude>
-                    <exclude>io/micrometer/registry/otlp/**/metrics/internal/state/*</exclude>
-                    <exclude>io/nats/client/support/JwtUtils*</exclude>
-                    <exclude>io/netty/buffer/ByteBufProcessor*</exclude>
-                    <exclude>io/netty/channel/ManualIoEventLoop*</exclude>
-                    <exclude>io/netty/handler/codec/compression/*Decompressor*</exclude>
-                    <exclude>io/netty/handler/codec/compression/Lz*</exclude>
-                    <exclude>io/netty/handler/codec/http/ReadOnly*</exclude>
-                    <exclude>io/netty/handler/codec/http/websocketx/WebSocket??????Protocol*</exclude>
-                    <exclude>io/netty/handler/codec/http2/AbstractHttp2StreamChannel*</exclude>
-                    <exclude>io/netty/handler/codec/http2/Http2FrameCodec*</exclude>
-                    <exclude>io/netty/handler/codec/http2/Http2Multiplex*</exclude>
-                    <exclude>io/netty/handler/codec/http2/Http2StreamChannel*</exclude>
-                    <exclude>io/netty/handler/codec/http2/HttpConversionUtil*</exclude>
-                    <exclude>io/netty/handler/codec/http2/InboundHttp*</exclude>
-                    <exclude>io/netty/handler/codec/socksx/v5/*RequestDecoder*</exclude>
-                    <exclude>io/netty/handler/ssl/util/*SelfSigned*</exclude>
-                    <exclude>io/netty/handler/traffic/GlobalChannel*</exclude>
-                    <exclude>io/netty/util/NetUtilSubstitutions*</exclude>
-                    <exclude>io/netty/util/collection/Byte*</exclude>
-                    <exclude>io/netty/util/collection/CharCollections*</exclude>
-                    <exclude>io/netty/util/collection/Long*</exclude>
-                    <exclude>io/netty/util/collection/Short*</exclude>
-                    <exclude>io/netty/util/concurrent/NonSticky*</exclude>
-                    <exclude>io/netty/util/concurrent/UnorderedThreadPool*</exclude>
-                    <exclude>io/vertx/core/parsetools/impl/JsonParserImpl*</exclude>
-                    <exclude>org/HdrHistogram/HistogramLog*</exclude>
-                    <exclude>org/HdrHistogram/SingleWriter*</exclude>
-                    <exclude>org/snakeyaml/engine/v2/emitter/*</exclude>
-                    <exclude>org/snakeyaml/engine/v2/representer/*</exclude>
-                    <exclude>org/snakeyaml/engine/v2/serializer/Serializer*</exclude>
-                    <!-- Annotations that only compilers read. -->
-                    <exclude>android/annotation/**</exclude>
-                    <exclude>javax/annotation/**</exclude>
                     <exclude>META-INF/resources/webjars/**</exclude>
                     <exclude>META-INF/versions/**/module-info.class</exclude>
                     <exclude>module-info.class</exclude>
-                    <exclude>**/*.proto</exclude>
+
                   </excludes>
                 </filter>
               </filters>
@@ -557,6 +259,9 @@
     <profile>
       <!-- What users install: the program with its own Java, as an archive and as a package of Debian. -->
       <id>dist</id>
+      <properties>
+        <licenses.directory>${project.build.directory}/licenses</licenses.directory>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -574,6 +279,69 @@
                   <outputFormat>json</outputFormat>
                   <outputName>marmot.cdx</outputName>
                   <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>list-licenses</id>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <outputDirectory>${licenses.directory}</outputDirectory>
+                  <excludedScopes>test,provided</excludedScopes>
+                  <excludedGroups>dev\.marmot</excludedGroups>
+                  <excludedArtifacts>jsr305|animal-sniffer-annotations</excludedArtifacts>
+                  <failOnMissing>true</failOnMissing>
+                  <force>true</force>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>own-licenses</id>
+                <goals>
+                  <goal>unpack-dependencies</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <outputDirectory>${licenses.directory}/libraries</outputDirectory>
+                  <useSubDirectoryPerArtifact>true</useSubDirectoryPerArtifact>
+                  <stripVersion>true</stripVersion>
+                  <stripType>true</stripType>
+                  <includeScope>runtime</includeScope>
+                  <excludeGroupIds>dev.marmot</excludeGroupIds>
+                  <includes>**/*LICENSE*,**/*NOTICE*,META-INF/license*/**,META-INF/AL2.0</includes>
+                  <overWriteReleases>true</overWriteReleases>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- For the libraries whose jars have no licence file; see src/dist/NOTICE. -->
+                <id>standard-licenses</id>
+                <goals>
+                  <goal>unpack</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.codehaus.mojo</groupId>
+                      <artifactId>license-maven-plugin</artifactId>
+                      <version>${license-plugin.version}</version>
+                      <includes>META-INF/licenses/**</includes>
+                    </artifactItem>
+                  </artifactItems>
+                  <outputDirectory>${project.build.directory}/standard-licenses</outputDirectory>
                 </configuration>
               </execution>
             </executions>
@@ -620,6 +388,23 @@
                     <copy todir="${dist}">
                       <fileset dir="${node.directory}/.." includes="LICENSE,CHANGELOG.md,README.md,docs/**"/>
                     </copy>
+                    <property name="texts" value="${project.build.directory}/standard-licenses/META-INF/licenses"/>
+                    <copy includeEmptyDirs="false" todir="${dist}/licenses">
+                      <fileset dir="${licenses.directory}"/>
+                      <fileset file="${project.basedir}/src/dist/NOTICE"/>
+                    </copy>
+                    <copy file="${texts}/apache_v2/license.txt" tofile="${dist}/licenses/Apache-2.0.txt"/>
+                    <copy file="${texts}/epl_only_v2/license.txt" tofile="${dist}/licenses/EPL-2.0.txt"/>
+                    <copy file="${texts}/bsd_2/license.txt.ftl" tofile="${dist}/licenses/BSD-2-Clause.txt"/>
+                    <copy file="${texts}/bsd_3/license.txt.ftl" tofile="${dist}/licenses/BSD-3-Clause.txt"/>
+                    <replaceregexp byline="true" match="^Copyright .*" replace="Copyright: see NOTICE">
+                      <fileset dir="${dist}/licenses" includes="BSD-*"/>
+                    </replaceregexp>
+                    <replaceregexp file="${dist}/licenses/BSD-3-Clause.txt" match=".\{organizationName\}" replace="copyright holder"/>
+                    <concat destfile="${project.build.directory}/copyright">
+                      <fileset file="${node.directory}/../LICENSE"/>
+                      <footer>${line.separator}The licences of the bundled libraries are in /opt/marmot/licenses.${line.separator}</footer>
+                    </concat>
                     <copy todir="${dist}/examples">
                       <fileset dir="${project.basedir}/src/dist" includes="marmot.*,*.yaml,Dockerfile,helm/**"/>
                     </copy>
@@ -689,6 +474,13 @@
                       <linkName>/usr/bin/marmot</linkName>
                       <linkTarget>/opt/marmot/bin/marmot</linkTarget>
                       <symlink>true</symlink>
+                    </data>
+                    <data>
+                      <type>files</type>
+                      <paths>
+                        <path>${project.build.directory}/copyright</path>
+                      </paths>
+                      <dst>/usr/share/doc/marmot</dst>
                     </data>
                     <data>
                       <src>${project.basedir}/src/dist/marmot.service</src>

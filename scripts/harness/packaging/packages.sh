@@ -38,10 +38,19 @@ demo() {
 tar -xf marmot-*.tar.gz
 grep -q 'pkg:maven/org.apache.ratis/' marmot/marmot.cdx.json || fail "the archive has no bill of materials"
 [ -f marmot/examples/helm/marmot/templates/statefulset.yaml ] || fail "the archive has no Helm chart"
+grep -q 'Eclipse Public License' marmot/licenses/EPL-2.0.txt || fail "the archive lacks the text of the EPL"
+mapfile -t others < <(grep -v '([^)]*Apache[^)]*) ' marmot/licenses/THIRD-PARTY.txt | grep -oP '\([\w.-]+:\K[\w.-]+(?=:)')
+[ "${#others[@]}" -gt 0 ] || fail "the archive lists no libraries"
+for library in "${others[@]}"; do
+  [ -d "marmot/licenses/libraries/$library" ] || grep -qE "^([a-z-]+, )*${library}[,:]" marmot/licenses/NOTICE ||
+    fail "the jar of $library has no licence file; add its notice to node/app/src/dist/NOTICE"
+done
 demo "$work/marmot/bin/marmot"
 
 DEBIAN_FRONTEND=noninteractive apt-get install -y -q "$deb"
 demo marmot
+[ -s /usr/share/doc/marmot/copyright ] || fail "the Debian package has no copyright file"
+diff -r marmot/licenses /opt/marmot/licenses || fail "the Debian package has other licences than the archive"
 # No other Java may help it.
 bare=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME="$work")
 clean() { "${bare[@]}" "$@"; }

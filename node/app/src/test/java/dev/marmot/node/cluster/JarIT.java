@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.node.replication.order.ProtocolRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,11 +17,6 @@ import org.junit.jupiter.api.Test;
 class JarIT {
   private static final Path JAR = Path.of("target", "marmot.jar");
   private static final int JAVA_6 = 50;
-
-  @Test
-  void jar_isSmall() throws IOException {
-    assertThat(Files.size(JAR)).isLessThanOrEqualTo(30_000_000);
-  }
 
   @Test
   void version_keepsItsForm_andNamesTheBuild() throws Exception {

@@ -7,7 +7,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.impl.transports.TransportInternal;
-import io.vertx.core.net.NetServerOptions;
+import io.vertx.core.net.TcpConfig;
 
 /** The event loop of a pane or of its client: as small as it gets, and no files in /tmp. */
 final class PaneVertx {
@@ -23,7 +23,7 @@ final class PaneVertx {
         new NioTransport() {
           @Override
           public void configure(
-              NetServerOptions options, boolean domainSocket, ServerBootstrap bootstrap) {
+              TcpConfig options, boolean domainSocket, ServerBootstrap bootstrap) {
             super.configure(options, domainSocket, bootstrap);
             bootstrap.handler(accepting);
           }

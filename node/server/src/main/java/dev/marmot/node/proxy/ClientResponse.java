@@ -9,7 +9,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.http.impl.Http1xServerConnection;
+import io.vertx.core.http.impl.http1.Http1ServerConnection;
 import io.vertx.core.net.NetSocket;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ final class ClientResponse {
     response.putHeader("Connection", "Upgrade").putHeader("Upgrade", protocol);
     StringBuilder head = new StringBuilder("HTTP/1.1 101 Switching Protocols\r\n");
     response.headers().forEach((name, value) -> head.append(name + ": " + value + "\r\n"));
-    return ((Http1xServerConnection) request.connection())
+    return ((Http1ServerConnection) request.connection())
         .netSocket()
         .map(
             upgraded -> {

@@ -114,7 +114,7 @@ final class LocalExchange implements Exchange {
               .connect();
     } else {
       var unused =
-          first.getLast() || !first.getData().isEmpty() ? write(first) : request.sendHead();
+          first.getLast() || !first.getData().isEmpty() ? write(first) : request.writeHead();
     }
   }
 

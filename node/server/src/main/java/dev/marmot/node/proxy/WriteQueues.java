@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Vert.x 5.0 gives each connection a write queue of 4.6 KiB, a third of an idle stream's memory,
- * and has no setting for it.
+ * Vert.x gives each connection a write queue of 4.6 KiB, a third of an idle stream's memory, and
+ * has no setting for it.
  */
 final class WriteQueues {
   private static final Logger log = LoggerFactory.getLogger(WriteQueues.class);
