@@ -23,7 +23,7 @@ class JobThreadTest {
               throw new IllegalStateException("on purpose");
             }
           });
-      await().until(() -> rounds.get() > 1);
+      await().atMost(Duration.ofMinutes(1)).until(() -> rounds.get() > 1);
     } finally {
       thread.shutdownNow();
     }

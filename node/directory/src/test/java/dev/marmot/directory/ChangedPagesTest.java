@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks the pages that journals and logs name against a full comparison, under overlapping
  * requests of several processes. {@code scripts/simulate --pages} runs fresh seeds.
  */
+@Tag("ci")
 final class ChangedPagesTest {
   private static final int BURSTS = 40;
   private static final String NAME = "app.db";

@@ -9,11 +9,13 @@ import java.nio.file.StandardCopyOption;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Cuts that are made while a process writes that Marmot cannot pause. */
+@Tag("ci")
 final class ConcurrentCaptureTest {
   @TempDir private Path folder;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks every cut of an application that never rests against that application's own invariants,
  * through failovers and in a backup. {@code scripts/simulate --cuts} runs fresh seeds.
  */
+@Tag("ci")
 final class ConstantWritesTest {
   private static final int CONFIRMATIONS_PER_TERM = 8;
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The bytes that a change of a database costs. A cut before each commit lets Marmot open the
  * sidecar in time, so that no count depends on timing.
  */
+@Tag("ci")
 final class DatabaseCostTest extends TwoNodes {
   private static final long SIZE = 8 << 20;
   private static final long FEW_PAGES = 20 * 4096;

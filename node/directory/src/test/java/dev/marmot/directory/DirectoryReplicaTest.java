@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -317,6 +318,7 @@ final class DirectoryReplicaTest extends TwoNodes {
   }
 
   @Test
+  @Tag("ci")
   void sidecars_goWithTheirDatabaseWhateverIsExcluded() throws IOException {
     cluster.excluded = List.of("*-wal", "*-shm", "cache.db");
     try (SqlProcess sqlite = new SqlProcess(folder)) {
@@ -387,6 +389,7 @@ final class DirectoryReplicaTest extends TwoNodes {
   }
 
   @Test
+  @Tag("ci")
   void moreEventsThanAreKept_allFilesArrive() throws IOException {
     cluster.startWith(one);
     for (int i = 0; i < 300; i++) {

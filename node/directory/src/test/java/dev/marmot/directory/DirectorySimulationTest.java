@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** {@code -Dfrom=SEED -Dcount=N} runs other schedules. */
+@Tag("ci")
 final class DirectorySimulationTest {
   @TempDir private Path folder;
 

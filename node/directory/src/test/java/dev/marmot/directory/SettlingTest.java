@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,6 +64,7 @@ final class SettlingTest extends TwoNodes {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("ci")
   void commitThatBecomesVisibleWithoutAnEvent_isInTheCutOnlyByItsRule(boolean rule)
       throws IOException {
     cluster.leftOut = rule ? Set.of() : Set.of(DirectoryRule.REREAD_PENDING_COMMITS);
@@ -141,6 +143,7 @@ final class SettlingTest extends TwoNodes {
   }
 
   @Test
+  @Tag("ci")
   void writesThroughMmap_areConfirmedWhileMappedAndAfterwards() throws IOException {
     ByteBuffer kept = map(write(one, "kept", "0"));
     write(one, "brief", "0");

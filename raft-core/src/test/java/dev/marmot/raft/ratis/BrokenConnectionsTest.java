@@ -17,10 +17,12 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The network breaks all the time, and no member ends. */
+@Tag("ci")
 final class BrokenConnectionsTest {
   private static final List<LogId> LOGS = List.of(LogId.ORDER, LogId.shard(1), LogId.shard(2));
   private static final int CUTS = 40;

@@ -22,10 +22,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Copies of logs that Ratis cannot go on with by itself. */
+@Tag("ci")
 final class BrokenCopyTest {
   private static final LogId SHARD = LogId.shard(1);
   private static final Set<NodeId> ALL = Set.of(new NodeId(1), new NodeId(2), new NodeId(3));
@@ -73,7 +75,7 @@ final class BrokenCopyTest {
     startAfterLostElection(CraftedLog.metadata(1, 1, 0));
     cluster.propose(2, SHARD, "two");
     cluster.awaitSeen(3, SHARD, "one", "two");
-    await().until(() -> shardOf(3).trouble().isEmpty());
+    await().atMost(Duration.ofMinutes(1)).until(() -> shardOf(3).trouble().isEmpty());
     assertThat(cluster.failures).isEmpty();
   }
 
@@ -94,6 +96,7 @@ final class BrokenCopyTest {
     startAfterLostElection();
     cluster.awaitSeen(3, SHARD, "one");
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(
             () ->
                 cluster

@@ -8,10 +8,12 @@ import dev.marmot.raft.LogId;
 import dev.marmot.shaded.ratis.server.raftlog.RaftLog;
 import dev.marmot.shaded.ratis.server.raftlog.segmented.SegmentsInMemory;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a log takes of the memory. */
+@Tag("ci")
 final class ClosedSegmentsTest {
   private static final LogId SHARD = LogId.shard(1);
   private static final ByteString LARGE = ByteString.copyFrom(new byte[200_000]);

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class DiskFullTest {
   }
 
   @Test
+  @Tag("ci")
   void diskFull_nodeIsLikeOneThatIsDown_andGoesOnByItself() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(directory.resolve("n1"), 32);
         TestCluster cluster = new TestCluster(directory, 1)) {

@@ -24,10 +24,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Purging, restarting from a floor, and meeting a floor. */
+@Tag("ci")
 final class FloorTest {
   private static final LogId SHARD = LogId.shard(1);
 
@@ -63,7 +65,7 @@ final class FloorTest {
   private void raise(LogId log, long index, long position, int... ids) {
     for (int id : ids) {
       RaftNode node = cluster.node(id);
-      await().until(() -> node.committed(log) >= index);
+      await().atMost(Duration.ofMinutes(1)).until(() -> node.committed(log) >= index);
       node.raiseFloor(log, new Floor(index, position));
     }
   }
@@ -76,7 +78,9 @@ final class FloorTest {
             () -> assertThat(cluster.node(id).floor(log).index()).isGreaterThanOrEqualTo(index));
     // The floor comes first, the purge after it: until then others still get what is below.
     long below = cluster.node(id).floor(log).index() - 1;
-    await().until(() -> cluster.node(id).read(log, below) instanceof OrderedLogs.Unavailable);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.node(id).read(log, below) instanceof OrderedLogs.Unavailable);
   }
 
   @Test
@@ -94,7 +98,9 @@ final class FloorTest {
     System.out.printf("floor raised after %d ms%n", (System.nanoTime() - start) / 1_000_000);
     assertThat(cluster.node(1).floor(SHARD)).isEqualTo(new Floor(fifth, 70));
     long first = cluster.seen(1, SHARD).get(0).position().index();
-    await().until(() -> cluster.node(1).read(SHARD, first) instanceof OrderedLogs.Unavailable);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.node(1).read(SHARD, first) instanceof OrderedLogs.Unavailable);
     assertThat(cluster.node(1).read(SHARD, last))
         .as("above the floor")
         .isInstanceOf(OrderedLogs.Entry.class);
@@ -114,7 +120,9 @@ final class FloorTest {
     assertThat(cluster.node(1).floor(SHARD)).isEqualTo(held);
     assertThat(cluster.node(1).committed(SHARD)).isGreaterThanOrEqualTo(held.index() - 1);
     cluster.propose(2, SHARD, "after");
-    await().until(() -> cluster.seen(1, SHARD).stream().anyMatch(it -> it.text().equals("after")));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.seen(1, SHARD).stream().anyMatch(it -> it.text().equals("after")));
     assertThat(cluster.seen(1, SHARD))
         .extracting(it -> it.position().index())
         .allMatch(index -> index >= held.index());
@@ -131,7 +139,7 @@ final class FloorTest {
     long start = System.nanoTime();
     cluster.start(3);
     TestCluster.Recorder late = cluster.recorder(3);
-    await().until(() -> late.asked().containsKey(SHARD));
+    await().atMost(Duration.ofMinutes(1)).until(() -> late.asked().containsKey(SHARD));
     cluster.propose(1, SHARD, "meanwhile");
     assertThat(late.skips()).isEmpty();
     assertThat(cluster.node(3).committed(SHARD)).isLessThan(last);
@@ -139,6 +147,7 @@ final class FloorTest {
     start = System.nanoTime();
     late.caughtUp().complete(true);
     await()
+        .atMost(Duration.ofMinutes(1))
         .pollInterval(10, TimeUnit.MILLISECONDS)
         .until(() -> cluster.seen(3, SHARD).stream().anyMatch(it -> it.text().equals("meanwhile")));
     System.out.printf("skipped after %d ms%n", (System.nanoTime() - start) / 1_000_000);
@@ -157,6 +166,7 @@ final class FloorTest {
     cluster.start(3);
     assertThat(cluster.node(3).floor(SHARD)).isEqualTo(kept);
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(
             () ->
                 cluster.seen(3, SHARD).stream()
@@ -188,13 +198,18 @@ final class FloorTest {
     raise(SHARD, last, 50, 1);
     awaitFloor(1, SHARD, last - 6);
     cluster.start(3);
-    await().until(() -> cluster.recorder(3).asked().containsKey(SHARD));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.recorder(3).asked().containsKey(SHARD));
     LogCopy copy = cluster.ratisNode(3).copies().copy(SHARD);
     LogStateMachine before = Objects.requireNonNull(copy.machine());
 
     copy.ended(before, "the test has closed it");
     synchronized (copy.floor()) { // the opening waits here, for several heartbeats
-      await().during(Duration.ofSeconds(2)).until(() -> copy.machine() != before);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .during(Duration.ofSeconds(2))
+          .until(() -> copy.machine() != before);
     }
     cluster.recorder(3).caughtUp().complete(true);
 
@@ -209,7 +224,9 @@ final class FloorTest {
     cluster.node(1).transferLeadership(SHARD, new NodeId(2)).toCompletableFuture().join();
     await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last);
     raise(SHARD, last, 50, 2);
-    await().until(() -> cluster.node(2).read(SHARD, last - 11) instanceof OrderedLogs.Unavailable);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.node(2).read(SHARD, last - 11) instanceof OrderedLogs.Unavailable);
 
     cluster.join(1, 3);
 
@@ -233,7 +250,10 @@ final class FloorTest {
             });
     cluster.start(3);
     await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(3).committed(SHARD) >= last - 9);
-    await().during(Duration.ofMillis(500)).until(() -> cluster.node(3).committed(SHARD) < last - 7);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .during(Duration.ofMillis(500))
+        .until(() -> cluster.node(3).committed(SHARD) < last - 7);
 
     Files.move(aside, segment);
 
@@ -264,7 +284,7 @@ final class FloorTest {
     LogCopy copy = cluster.ratisNode(3).copies().copy(SHARD);
     LogStateMachine before = Objects.requireNonNull(copy.machine());
     var unused = before.meeting().meet(new NodeId(cluster.leader(SHARD)), 20);
-    await().until(() -> copy.machine() != before);
+    await().atMost(Duration.ofMinutes(1)).until(() -> copy.machine() != before);
     long committed = cluster.node(3).committed(SHARD);
     assertThat(committed).isGreaterThanOrEqualTo(cluster.node(3).floor(SHARD).index() - 1);
   }
@@ -282,7 +302,9 @@ final class FloorTest {
     raise(SHARD, last, 50, leader);
     awaitFloor(leader, SHARD, last - 6);
     cluster.start(late);
-    await().until(() -> cluster.recorder(late).asked().containsKey(SHARD));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.recorder(late).asked().containsKey(SHARD));
     cluster.node(leader).transferLeadership(SHARD, new NodeId(other)).toCompletableFuture().join();
     await().atMost(TestCluster.PATIENCE).until(() -> cluster.node(late).committed(SHARD) >= last);
     assertThat(cluster.recorder(late).skips()).isEmpty();

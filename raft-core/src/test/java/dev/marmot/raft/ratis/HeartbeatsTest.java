@@ -17,11 +17,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** What leaders and followers say to each other while nothing is proposed. */
+@Tag("ci")
 final class HeartbeatsTest {
   private static final LogId LOG = LogId.ORDER;
 

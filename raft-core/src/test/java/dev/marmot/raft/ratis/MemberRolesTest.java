@@ -9,10 +9,12 @@ import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Witnesses, and members that do not vote. One story, because clusters start slowly. */
+@Tag("ci")
 final class MemberRolesTest {
   private static final LogId SHARD = LogId.shard(1);
   private static final NodeId FIRST = new NodeId(1);

@@ -16,6 +16,7 @@ import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.disk.ForcedCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,10 +24,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that come, leave, are lost and come back. Long stories, because clusters start slowly. */
+@Tag("ci")
 final class MembershipChangeTest {
   private static final LogId SHARD = LogId.shard(1);
 
@@ -80,6 +83,7 @@ final class MembershipChangeTest {
     for (int id = 1; id <= 3; id++) {
       int node = id;
       await()
+          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () ->
                   assertThat(cluster.node(node).members())
@@ -178,9 +182,11 @@ final class MembershipChangeTest {
     long end = last;
     for (int id = 1; id <= 3; id++) {
       int node = id;
-      await().until(() -> cluster.node(node).committed(SHARD) >= end);
+      await().atMost(Duration.ofMinutes(1)).until(() -> cluster.node(node).committed(SHARD) >= end);
       cluster.node(id).raiseFloor(SHARD, new Floor(end, 33));
-      await().until(() -> cluster.node(node).floor(SHARD).index() >= end - 4);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> cluster.node(node).floor(SHARD).index() >= end - 4);
     }
     cluster.stop(3);
     cluster.lose(3);
@@ -204,6 +210,7 @@ final class MembershipChangeTest {
     cluster.propose(4, SHARD, "from a listener");
     awaitSeenEverywhere("from a listener", 1, 4);
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () ->
                 assertThat(cluster.node(4).status())
@@ -223,7 +230,9 @@ final class MembershipChangeTest {
     long kept = cluster.propose(1, LogId.ORDER, "cut off").index() - 1;
     cluster.awaitSeen(2, LogId.ORDER, "kept", "cut off");
     // A log in which nothing is committed knows no members yet.
-    await().until(() -> cluster.node(2).status().stream().allMatch(log -> log.committed() >= 0));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.node(2).status().stream().allMatch(log -> log.committed() >= 0));
     Path survivor = directory.resolve("n2");
     assertThatThrownBy(() -> ForcedCluster.open(survivor, "test", Optional.empty()))
         .hasMessageContaining("another running node uses it");

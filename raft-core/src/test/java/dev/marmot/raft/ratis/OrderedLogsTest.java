@@ -28,10 +28,12 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One cluster for all tests here: none of them stops a node. */
+@Tag("ci")
 final class OrderedLogsTest {
   private static final LogId SHARD = LogId.shard(1);
   private static final LogId OTHER = LogId.shard(2);
@@ -64,7 +66,7 @@ final class OrderedLogsTest {
     proposals.forEach(proposal -> proposal.toCompletableFuture().join());
     for (int id = 1; id <= 3; id++) {
       int node = id;
-      await().until(() -> mass(node).size() == 300);
+      await().atMost(Duration.ofMinutes(1)).until(() -> mass(node).size() == 300);
     }
     assertThat(mass(2)).isEqualTo(mass(1)).doesNotHaveDuplicates();
     assertThat(mass(3)).isEqualTo(mass(1));
@@ -81,6 +83,7 @@ final class OrderedLogsTest {
       for (int i = 0; i < entries; i++) {
         LogPosition position = cluster.propose(1, OTHER, "synced " + i);
         await()
+            .atMost(Duration.ofMinutes(1))
             .pollInterval(Duration.ofMillis(2))
             .until(
                 () ->
@@ -111,7 +114,9 @@ final class OrderedLogsTest {
       LogPosition position = cluster.propose(id, SHARD, "from " + id);
       for (int reader = 1; reader <= 3; reader++) {
         RaftNode node = cluster.node(reader);
-        await().until(() -> node.committed(SHARD) >= position.index());
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> node.committed(SHARD) >= position.index());
         assertThat(node.read(SHARD, position.index()))
             .isEqualTo(
                 new OrderedLogs.Entry(position.term(), ByteString.copyFromUtf8("from " + id)));
@@ -138,9 +143,9 @@ final class OrderedLogsTest {
     int to = cluster.follower(SHARD);
     int third = 6 - leader - to;
     cluster.node(third).transferLeadership(SHARD, new NodeId(to)).toCompletableFuture().join();
-    await().until(() -> cluster.leader(SHARD) == to);
+    await().atMost(Duration.ofMinutes(1)).until(() -> cluster.leader(SHARD) == to);
     cluster.node(to).transferLeadership(SHARD, new NodeId(third)).toCompletableFuture().join();
-    await().until(() -> cluster.leader(SHARD) == third);
+    await().atMost(Duration.ofMinutes(1)).until(() -> cluster.leader(SHARD) == third);
     assertThat(cluster.propose(leader, SHARD, "x").index()).isPositive();
     assertThatThrownBy(
             () ->
@@ -169,7 +174,7 @@ final class OrderedLogsTest {
     int id = cluster.leader(SHARD);
     NodeId self = new NodeId(id);
     cluster.node(id).mayNotLead(Set.of(SHARD));
-    await().until(() -> cluster.leader(SHARD) != id);
+    await().atMost(Duration.ofMinutes(1)).until(() -> cluster.leader(SHARD) != id);
     await() // what it may lead, it still can
         .ignoreExceptions()
         .until(
@@ -184,6 +189,7 @@ final class OrderedLogsTest {
         .hasMessageContaining("cannot move the leader of shard 1 to " + self);
     cluster.node(id).mayNotLead(Set.of());
     await()
+        .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
         .until(
             () -> {
@@ -210,7 +216,7 @@ final class OrderedLogsTest {
     }
     for (CompletionStage<LogPosition> proposal : proposals) {
       long index = proposal.toCompletableFuture().join().index();
-      await().until(() -> follower.committed(SHARD) >= index);
+      await().atMost(Duration.ofMinutes(1)).until(() -> follower.committed(SHARD) >= index);
       assertThat(follower.read(SHARD, index))
           .isInstanceOfSatisfying(
               OrderedLogs.Entry.class, entry -> assertThat(entry.bytes()).isEqualTo(large));

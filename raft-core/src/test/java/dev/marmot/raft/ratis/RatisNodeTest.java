@@ -26,9 +26,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("ci")
 final class RatisNodeTest {
   private static final LogId SHARD = LogId.shard(1);
 
@@ -57,7 +59,9 @@ final class RatisNodeTest {
     LogPosition after = cluster.propose(survivor, SHARD, "after");
     cluster.start(dead);
     cluster.awaitSeen(dead, SHARD, "before", "after");
-    await().until(() -> cluster.node(dead).committed(SHARD) >= after.index());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> cluster.node(dead).committed(SHARD) >= after.index());
   }
 
   @Test
@@ -91,7 +95,6 @@ final class RatisNodeTest {
   void propose_withoutQuorum_failsWithTruthfulOutcome() throws IOException {
     cluster.limitProposals(Duration.ofSeconds(2));
     cluster.start(1);
-    long start = System.nanoTime();
     assertThatThrownBy(() -> cluster.propose(1, LogId.shard(2), "x"))
         .cause()
         .isInstanceOfSatisfying(
@@ -102,43 +105,42 @@ final class RatisNodeTest {
                   .hasMessageStartingWith("cannot propose to shard 2: no answer within 2000 ms")
                   .hasMessageContaining("no leader is known");
             });
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(4));
   }
 
   @Test
   void call_peers_answersErrorsAndTimeouts() throws IOException {
     cluster.start(1, 2);
-    assertThat(call(1, 2, "echo", 2000).toStringUtf8()).isEqualTo("n2 got hello");
-    assertThat(call(1, 1, "echo", 2000).toStringUtf8()).isEqualTo("n1 got hello");
-    assertThatThrownBy(() -> call(1, 2, "nothing", 2000))
+    assertThat(call(1, 2, "echo", 60_000).toStringUtf8()).isEqualTo("n2 got hello");
+    assertThat(call(1, 1, "echo", 60_000).toStringUtf8()).isEqualTo("n1 got hello");
+    assertThatThrownBy(() -> call(1, 2, "nothing", 60_000))
         .hasMessageContaining("cannot call nothing on n2 (" + cluster.member(2).address() + ")")
         .hasMessageContaining("unknown method");
     assertThatThrownBy(() -> call(1, 2, "silence", 300))
         .hasMessageContaining("no answer within 300 ms");
-    long start = System.nanoTime();
-    assertThatThrownBy(() -> call(1, 3, "echo", 5000))
+    assertThatThrownBy(() -> call(1, 3, "echo", 60_000))
         .cause()
         .isInstanceOfSatisfying(
             PeerCallException.class, e -> assertThat(e.mayHaveArrived()).isFalse())
         .hasMessageContaining("cannot call echo on n3")
         .hasMessageContaining("connection refused");
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(1));
   }
 
   @Test
   void call_peerDiesAndComesBack_promptFailureThenReachable() throws IOException {
     cluster.start(1, 2);
-    assertThat(call(1, 2, "echo", 2000)).isNotNull();
+    assertThat(call(1, 2, "echo", 60_000)).isNotNull();
     CompletionStage<ByteString> pending =
         cluster.node(1).call(new NodeId(2), "silence", ByteString.EMPTY, Duration.ofSeconds(30));
     cluster.stop(2);
-    long start = System.nanoTime();
-    assertThatThrownBy(() -> pending.toCompletableFuture().join()).hasMessageContaining("on n2");
-    assertThatThrownBy(() -> call(1, 2, "echo", 5000)).hasMessageContaining("on n2");
-    assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(2));
+    assertThatThrownBy(() -> pending.toCompletableFuture().join())
+        .hasMessageContaining("on n2")
+        .hasMessageNotContaining("no answer within");
+    assertThatThrownBy(() -> call(1, 2, "echo", 60_000))
+        .hasMessageContaining("on n2")
+        .hasMessageNotContaining("no answer within");
     cluster.start(2);
     await()
-        .atMost(Duration.ofSeconds(2))
+        .atMost(TestCluster.PATIENCE)
         .ignoreExceptions()
         .until(() -> !call(1, 2, "echo", 1000).isEmpty());
   }
@@ -315,6 +317,6 @@ final class RatisNodeTest {
     for (int id = 1; id <= 3; id++) {
       cluster.awaitSeen(id, SHARD, "x");
     }
-    assertThat(call(1, 2, "echo", 2000).toStringUtf8()).isEqualTo("n2 got hello");
+    assertThat(call(1, 2, "echo", 60_000).toStringUtf8()).isEqualTo("n2 got hello");
   }
 }

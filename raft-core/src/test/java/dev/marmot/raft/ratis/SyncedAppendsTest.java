@@ -30,6 +30,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,7 +102,7 @@ final class SyncedAppendsTest {
     CompletableFuture<AppendEntriesReplyProto> answer = sendAgain(5);
     assertThat(answer).isNotDone();
     synced.set(5);
-    await().until(answer::isDone);
+    await().atMost(Duration.ofMinutes(1)).until(answer::isDone);
     assertThat(answer).isCompletedWithValue(success(5));
   }
 
@@ -131,6 +132,7 @@ final class SyncedAppendsTest {
 
   /** What Ratis 3.3.0 would acknowledge: the entries are in its memory and nowhere else. */
   @Test
+  @Tag("ci")
   void sentAgainAfterTheWriteFailed_isNotAcknowledged() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1)) {
       cluster.start(1);
@@ -152,7 +154,10 @@ final class SyncedAppendsTest {
         timer.shutdownNow();
       }
       // Ratis fails the append first, and tells the state machine afterwards.
-      await().dontCatchUncaughtExceptions().until(() -> !cluster.failures.isEmpty());
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .dontCatchUncaughtExceptions()
+          .until(() -> !cluster.failures.isEmpty());
       assertThat(cluster.failures).singleElement().asString().contains("cannot write the raft log");
     }
   }
@@ -179,6 +184,7 @@ final class SyncedAppendsTest {
                 former,
                 heartbeat.toBuilder().addEntries(CraftedLog.data(50, 0, new byte[] {'x'})).build());
         await()
+            .atMost(Duration.ofMinutes(1))
             .until(
                 () ->
                     Thread.getAllStackTraces().values().stream()
@@ -186,10 +192,11 @@ final class SyncedAppendsTest {
                         .anyMatch(frame -> frame.getMethodName().equals("appendImpl")));
         var unusedToo = call(next, heartbeat.toBuilder().setLeaderTerm(51).build());
         await()
+            .atMost(Duration.ofMinutes(1))
             .during(Duration.ofMillis(500))
             .until(() -> follower.getInfo().getCurrentTerm() == 50);
       }
-      await().until(() -> follower.getInfo().getCurrentTerm() == 51);
+      await().atMost(Duration.ofMinutes(1)).until(() -> follower.getInfo().getCurrentTerm() == 51);
     } finally {
       timer.shutdownNow();
     }

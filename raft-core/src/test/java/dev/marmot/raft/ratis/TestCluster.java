@@ -45,7 +45,7 @@ import java.util.stream.Stream;
 /** Nodes in this JVM with real logs on disk, on loopback. Confined to the test thread. */
 final class TestCluster implements AutoCloseable {
   static final Duration STUCK_LIMIT = Duration.ofSeconds(1);
-  static final Duration PATIENCE = Duration.ofSeconds(20);
+  static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private volatile String name = "test";
 

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class ChangeSetCodecTest {
@@ -51,6 +52,7 @@ final class ChangeSetCodecTest {
 
   /** Nodes of all versions must pass over the same change sets, and read the others alike. */
   @Test
+  @Tag("ci")
   void decode_ofChangedBytes_agreesWithTheGeneratedCode() {
     int read = 0;
     for (long seed = 0; seed < 20_000; seed++) {

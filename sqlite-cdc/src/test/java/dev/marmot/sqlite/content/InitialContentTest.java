@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,6 +124,7 @@ class InitialContentTest {
 
   /** Every row is in the content or in the change log, none in both. */
   @Test
+  @Tag("ci")
   void whileTheApplicationWrites_nothingLiesBetweenContentAndChanges() throws Exception {
     Path file = file("app.db", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
     open(file).close(); // an open store would refill the change log that each round empties
@@ -134,6 +136,7 @@ class InitialContentTest {
         long before = rows;
         // SQLite's lock is not fair: without this, the writer may not get it in any round.
         await()
+            .atMost(Duration.ofMinutes(1))
             .pollInterval(Duration.ofMillis(1))
             .until(() -> number(file, "SELECT count(*) FROM t") > before);
         rows = take(file).get(0).rows();

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -386,6 +387,7 @@ class DoctorTest {
   }
 
   @Test
+  @Tag("ci")
   void exclusiveHolder_isTheReason() throws SQLException {
     Path file = file("CREATE TABLE t(k TEXT PRIMARY KEY NOT NULL)");
     try (Connection holder = DriverManager.getConnection("jdbc:sqlite:" + file);

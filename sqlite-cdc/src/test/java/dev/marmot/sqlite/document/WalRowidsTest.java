@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +134,7 @@ final class WalRowidsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4})
+  @Tag("ci")
   void randomWrites_areAllFound(int seed) throws SQLException {
     Random random = new Random(seed);
     boolean pinned = seed % 2 == 0;

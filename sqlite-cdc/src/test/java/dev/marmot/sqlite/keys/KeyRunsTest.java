@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every key has one owner, and everybody finds room. */
@@ -15,6 +16,7 @@ class KeyRunsTest {
   }
 
   @Test
+  @Tag("ci")
   void everyKey_hasOneOwnerAtMost() {
     for (List<KeyRuns> members :
         List.of(

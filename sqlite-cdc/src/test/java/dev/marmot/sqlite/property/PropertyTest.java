@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ final class PropertyTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("ci")
   void hooksChangeNothingForTheApplication_andReplicasAreEqual() throws Exception {
     Long one = Long.getLong("seed");
     if (one != null) {

@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,7 @@ class SqlShellTest implements SqlShell.RowOutput {
   }
 
   @Test
+  @Tag("ci")
   void largeStatement_runs_upToTheLimit() throws Exception {
     assertThat(run("SELECT length('" + "a".repeat(2_000_000) + "')")).containsExactly("2000000");
     try (SqlShell shell = open()) {

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +96,7 @@ final class AccessCasesTest {
 
   /** POSIX locks belong to the process: closing any descriptor of the file would drop them. */
   @Test
+  @Tag("ci")
   void locksOutliveWhateverTheStoreDoes() throws Exception {
     try (Pair pair = new Pair(directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)")) {
       pair.write("INSERT INTO t VALUES(1,1)");

@@ -23,12 +23,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The application's locks and Marmot's: who waits for whom, and what becomes of the WAL. */
+@Tag("ci")
 class ApplicationLocksTest {
   private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)";
 
@@ -104,7 +106,7 @@ class ApplicationLocksTest {
       assertThatThrownBy(() -> applied.get(1_200, TimeUnit.MILLISECONDS))
           .isInstanceOf(TimeoutException.class);
       b.run("COMMIT");
-      applied.get(20, TimeUnit.SECONDS);
+      applied.get(60, TimeUnit.SECONDS);
 
       assertThat(b.query("SELECT * FROM t ORDER BY id")).isEqualTo("1|of a\n2|of b");
     }
@@ -152,7 +154,7 @@ class ApplicationLocksTest {
           InitialContent content = new InitialContent(file, TablePatterns.NONE, table -> {})) {
         Statements.execute(application, "PRAGMA journal_mode=WAL");
         Statements.execute(application, "PRAGMA synchronous=OFF");
-        Statements.execute(application, "PRAGMA busy_timeout=10000");
+        Statements.execute(application, "PRAGMA busy_timeout=60000");
         Statements.execute(application, "CREATE TABLE IF NOT EXISTS t(id INTEGER PRIMARY KEY, v)");
         CompletableFuture<SqliteReplicaStore> opened =
             CompletableFuture.supplyAsync(
@@ -163,7 +165,7 @@ class ApplicationLocksTest {
           long begin = System.nanoTime();
           Statements.execute(application, "PRAGMA wal_checkpoint(TRUNCATE)");
           assertThat(Duration.ofNanos(System.nanoTime() - begin))
-              .isLessThan(Duration.ofSeconds(10));
+              .isLessThan(Duration.ofSeconds(60));
         }
         opened.get().close();
       }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +85,7 @@ class AutoincrementTest {
 
   /** Who is cut off chooses on its own for long, and its keys are still nobody else's. */
   @Test
+  @Tag("ci")
   void cutOff_goesOnInKeysOfItsOwn() throws SQLException {
     List<Replica> nodes = three(TABLE);
     for (int i = 0; i < 300; i++) {
@@ -105,6 +107,7 @@ class AutoincrementTest {
 
   /** Single rows and loads of hundreds, in any order of arrival. */
   @Test
+  @Tag("ci")
   void randomLoads_collideOnlyWhereOneStatementOutgrowsItsRun() throws SQLException {
     List<Replica> nodes = three(TABLE, "CREATE TABLE plain(k INTEGER PRIMARY KEY, v)");
     SplittableRandom random = new SplittableRandom(3);
@@ -146,6 +149,7 @@ class AutoincrementTest {
 
   /** A file that Marmot has left chooses keys as if it had never been there. */
   @Test
+  @Tag("ci")
   void cleanup_givesTheSequenceBack() throws Exception {
     Replica node = Replica.open(directory, 2, TABLE).reserveKeys(1, 2, 3);
     node.run("INSERT INTO t(v) VALUES('a'),('b')", "DELETE FROM t WHERE v='b'").publish();

@@ -29,11 +29,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Rows that are larger than what is sent: they stay where they are, and everything else goes on.
  */
+@Tag("ci")
 class LargeRowTest extends WithReplicas {
   private static final int LIMIT = 10_000;
   private static final String SCHEMA = "CREATE TABLE t(k TEXT PRIMARY KEY, v, w)";

@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -275,6 +276,7 @@ class MergeTest {
 
   /** Each row names its parent by a token too, which the merge does not know to be a reference. */
   @Test
+  @Tag("ci")
   void randomForests_loseNoRow_andChangeNoParent() throws SQLException, IOException {
     Path root = directory;
     for (int seed = 0; seed < 12; seed++) {

@@ -18,12 +18,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A file without tables stays untouched, and what Marmot knows moves into it with the first. */
+@Tag("ci")
 class PlaceholderTest {
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ofMillis(10)));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +32,7 @@ class PossibleDeletesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 12_000})
+  @Tag("ci")
   void displacedRow_isPending_andSentAsADelete(int rows) throws SQLException {
     try (Pair pair = new Pair(directory, TABLE)) {
       pair.write(fill("INSERT", rows, 0));

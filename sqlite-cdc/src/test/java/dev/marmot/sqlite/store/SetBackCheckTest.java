@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,7 +110,7 @@ final class SetBackCheckTest extends WithReplicas {
       case "applier" -> assertThatThrownBy(() -> a.store.beginEchoes().close());
       default -> a.store.onCommit(() -> {});
     }
-    await().until(() -> a.store.doubt().isPresent());
+    await().atMost(Duration.ofMinutes(1)).until(() -> a.store.doubt().isPresent());
     assertSetBack(a, "of its change log|its change log ends");
   }
 

@@ -16,9 +16,11 @@ import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A file whose indexes need what only the application has is not damaged. */
+@Tag("ci")
 final class SoundnessTest extends WithReplicas {
   private static final String APPLICATION =
       """

@@ -23,8 +23,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 final class SqliteReplicaStoreTest extends WithReplicas {
   private static void assertEqual(Replica a, Replica b) throws SQLException {
     assertThat(b.store.digests()).isEqualTo(a.store.digests());
@@ -443,10 +445,10 @@ final class SqliteReplicaStoreTest extends WithReplicas {
     Replica a = open(1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
     AtomicInteger wakes = new AtomicInteger();
     a.store.onCommit(wakes::incrementAndGet);
-    await().until(() -> wakes.get() > 0);
+    await().atMost(Duration.ofMinutes(1)).until(() -> wakes.get() > 0);
     int before = wakes.get();
     a.run("INSERT INTO t VALUES(1)");
-    await().atMost(Duration.ofSeconds(5)).until(() -> wakes.get() > before);
+    await().atMost(Duration.ofMinutes(1)).until(() -> wakes.get() > before);
     assertThatThrownBy(() -> a.store.onCommit(() -> {}))
         .hasMessageContaining("combine the listeners");
   }

@@ -17,10 +17,12 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Comparing nodes by hashes, finding the rows that differ, and sending them again. */
+@Tag("ci")
 final class VerifyTest {
   @TempDir Path directory;
   private Replica a = opened();

@@ -17,6 +17,7 @@ import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,7 @@ class VersionDependentTablesTest {
   }
 
   @Test
+  @Tag("ci")
   void indexOfAnotherNode_isNotCreated_andNamed() {
     Path first = file("first.db", TABLE);
     Path second = file("second.db", TABLE);

@@ -10,10 +10,12 @@ import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tables at SQLite's default limit of 2,000 columns. */
+@Tag("ci")
 class WideTableTest {
   private static final String WIDE =
       "CREATE TABLE wide(k TEXT PRIMARY KEY, u UNIQUE, " + Pair.columns(1_998, "c", "") + ")";

@@ -21,6 +21,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,12 +74,13 @@ class FileWatchTest {
         Files.setLastModifiedTime(path, FileTime.fromMillis(0)); // two writes may have one time
 
         assertThat(watch.isSound()).isFalse();
-        await().until(watch::isSound);
+        await().atMost(Duration.ofMinutes(1)).until(watch::isSound);
       }
     }
   }
 
   @Test
+  @Tag("ci")
   void reread_seesEachCheckpoint_untilTheSchemaChanges() throws Exception {
     Path path = Files.createFile(directory.resolve("app.db"));
     try (Connection application = new DatabaseFile(path, Duration.ofSeconds(5)).connect();

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -108,6 +109,7 @@ final class OwnCommitsTest {
   }
 
   @Test
+  @Tag("ci")
   void stamp_changesWithACommit_aWriteToTheFile_andItsDeletion() throws Exception {
     Optional<FileStamp> first = watch.stamp();
     assertThat(replica.query("SELECT count(*) FROM t")).isEqualTo("0");

@@ -33,10 +33,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two sign-ups take one handle. The operator and the snapshot store see that; in this process. */
+@Tag("ci")
 class DisplacedRowsTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 

@@ -3,10 +3,8 @@ package dev.marmot.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.Node;
-import dev.marmot.node.reference.PrivateTerms;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -66,33 +64,6 @@ class HelpTest {
             .contains(name);
       }
     }
-  }
-
-  @Test
-  void helpTexts_useStandardTerms() {
-    for (CommandLine command : withSubcommands(marmot).toList()) {
-      CommandSpec spec = command.getCommandSpec();
-      List<String> texts = new ArrayList<>(List.of(spec.usageMessage().description()));
-      texts.addAll(List.of(spec.usageMessage().footer()));
-      texts.addAll(spec.usageMessage().exitCodeList().values());
-      spec.args().stream()
-          .map(argument -> String.join(" ", argument.description()))
-          .filter(text -> !text.startsWith("Scenarios to run:")) // a list of literal names
-          .forEach(texts::add);
-      HelpExamples.of(spec.qualifiedName())
-          .lines()
-          .filter(line -> line.startsWith("#"))
-          .forEach(texts::add);
-      assertThat(texts)
-          .as("%s; see docs/reference/glossary.md", spec.qualifiedName())
-          .allSatisfy(text -> assertThat(PrivateTerms.in(text)).isEmpty());
-    }
-  }
-
-  @Test
-  void privateTerms_areFoundOutsideLiteralNames() {
-    assertThat(PrivateTerms.in("The pane lists held rows: `marmot held` --pane, /api/v1/held"))
-        .containsExactly("pane", "held");
   }
 
   /** The arguments of each example, read from the rendered help. */

@@ -22,10 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of two nodes; the other has a host name that does not resolve. In this process. */
+@Tag("ci")
 class NoQuorumTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -58,7 +60,7 @@ class NoQuorumTest {
       assertThat(server.port()).isEqualTo(pane.port());
       String unknown = "the host name no-such-host.invalid does not resolve on this machine";
       await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () ->
                   assertThat(node.control().readiness().reasons().toString())
@@ -69,7 +71,7 @@ class NoQuorumTest {
       assertUnavailable(unknown + ".*all members must be up", "shards", "set", "4", pane);
       assertUnavailable("without a quorum.*marmot recover", "remove", "--node", "2", pane);
       await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(Duration.ofMinutes(1))
           .untilAsserted(
               () -> assertUnavailable("no raft log has one", "writers", "primary", pane));
       assertUnavailable("cannot compare: ", "verify", "--wait", "1s", pane);

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** A command that only looks, and every dry run, leaves all files as they were. */
+@Tag("ci")
 class ReadOnlyCommandsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String RECOVER = "recover --force-new-cluster $db";

@@ -33,12 +33,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores into two running nodes with {@code --db-path}, in this process. */
+@Tag("ci")
 class RestoreCommandTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final String SCHEMA =

@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code init}, {@code join} and {@code token} with one real node. {@code scripts/check setup} has
  * whole clusters.
  */
+@Tag("ci")
 class SetupTest {
   private final StringWriter output = new StringWriter();
   private final LocalPorts ports;

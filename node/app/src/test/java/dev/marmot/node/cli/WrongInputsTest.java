@@ -32,6 +32,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -351,6 +352,7 @@ class WrongInputsTest {
 
   @ParameterizedTest
   @MethodSource("inputs")
+  @Tag("ci")
   void wrongInput_isExplained(Wrong wrong) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();

@@ -24,7 +24,7 @@ import org.openqa.selenium.interactions.Actions;
 
 /** A real browser without a screen. Confined to the test's thread. */
 final class Browser implements AutoCloseable {
-  static final Duration SOON = Duration.ofSeconds(30);
+  static final Duration SOON = Duration.ofSeconds(60);
 
   private static final Path PICTURES = Path.of("target", "screenshots");
   private static final String AXE = "/META-INF/resources/webjars/axe-core/%s/axe.min.js";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.node.reference.SourceTree;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ class ClassArchiveTest {
   }
 
   @Test
+  @Tag("ci")
   void aTerminatedLauncher_leavesNoLock() throws Exception {
     assertThat(events("MEANWHILE='kill $PPID; kill -STOP $$' bin/marmot; bin/marmot"))
         .containsExactly("warm-up", "warm-up", "fast");

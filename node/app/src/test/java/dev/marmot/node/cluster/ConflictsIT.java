@@ -13,8 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What lost is listed on every node, and what a node cannot store appears once it can. */
 @Tag("alone")
+@Tag("ci")
 class ConflictsIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** Saves a row now and then, and looks whether it is under the key that it was told. */
   private static final String PERSON =

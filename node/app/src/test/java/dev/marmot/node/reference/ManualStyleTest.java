@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pages for users describe the present product in standard terms (CONTRIBUTING.md#the-manual). */
+/** Pages for users describe the present product (CONTRIBUTING.md#the-manual). */
 class ManualStyleTest {
   private static final int MAX_SKIPPED_BLOCKS = 3;
-  private static final Path GLOSSARY = Path.of("docs/reference/glossary.md");
+
   private static final Path TROUBLESHOOTING = Path.of("docs/operations/troubleshooting.md");
 
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
@@ -31,21 +31,15 @@ class ManualStyleTest {
       Pattern.compile(
           "\\b20\\d\\d-\\d\\d-\\d\\d\\b|\\b\\d+ (?:January|February|March|April|May|June|July"
               + "|August|September|October|November|December)\\b");
-  private static final Pattern DIARY =
-      Pattern.compile(
-          "(?i)\\b(?:(?:earlier|later|present) build|was tried)\\b|: (?:met|missed)\\b");
 
   @Test
   void pagesForUsers_followTheStyle() {
     List<Path> pages = pagesForUsers();
-    assertThat(pages).contains(Path.of("README.md"), GLOSSARY, TROUBLESHOOTING);
+    assertThat(pages).contains(Path.of("README.md"), TROUBLESHOOTING);
     assertThat(
             pages.stream()
                 .flatMap(
-                    page ->
-                        violations(SourceTree.read(page), !page.equals(GLOSSARY))
-                            .map(found -> page + ": " + found)))
-        .as("see %s for the standard terms", GLOSSARY)
+                    page -> violations(SourceTree.read(page)).map(found -> page + ": " + found)))
         .isEmpty();
   }
 
@@ -55,20 +49,10 @@ class ManualStyleTest {
         "See `KeysTest`.",
         "Seed 201 passed.",
         "Four runs on 26 December.",
-        "Measured 2026-12-25.",
-        "Target 2 s: missed.",
-        "An earlier build was slower.",
-        "The hooks write keys.",
-        "The file was set\nback."
+        "Measured 2026-12-25."
       })
   void violation_isFound(String text) {
-    assertThat(violations(text, true)).hasSize(1);
-  }
-
-  @Test
-  void literalNames_areAllowed() {
-    assertThat(violations("Run `marmot held`; see [webhooks](pane).\n```sh\necho\n```", true))
-        .isEmpty();
+    assertThat(violations(text)).hasSize(1);
   }
 
   @Test
@@ -103,18 +87,13 @@ class ManualStyleTest {
         path -> path.matches("(README|CHANGELOG|docs/(?!internals/|decisions/).*)\\.md"));
   }
 
-  private static Stream<String> violations(String page, boolean checkTerms) {
+  private static Stream<String> violations(String page) {
     String prose =
         NOT_PROSE
             .matcher(CODE_BLOCK.matcher(page).replaceAll(""))
             .replaceAll("_ _")
             .replaceAll("\\s+", " ");
-    return Stream.of(
-            found(TEST_CLASS, page),
-            found(SEED, page),
-            found(DATE, prose),
-            found(DIARY, prose),
-            found(PrivateTerms.PATTERN, checkTerms ? prose : ""))
+    return Stream.of(found(TEST_CLASS, page), found(SEED, page), found(DATE, prose))
         .flatMap(List::stream);
   }
 

@@ -26,12 +26,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes with real files and threads on logs in memory. A node is offline until it starts. */
-@Timeout(60)
+@Timeout(300)
+@Tag("ci")
 final class CircuitBreakerTest {
   private static final int LIMIT = 100;
   private static final String UNIQUE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)";
@@ -162,7 +164,7 @@ final class CircuitBreakerTest {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(10))
-        .atMost(Duration.ofSeconds(30))
+        .atMost(Duration.ofMinutes(1))
         .until(condition);
   }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node that holds a large row back does not know what the order log put under its key. */
 @Tag("slow")
 class HeldBackDonorTest {
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
   private Side side;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class LongTransactionTest {
   private static final Duration HOLD = Duration.ofSeconds(Long.getLong("hold.seconds", 2));
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration SOON = Duration.ofSeconds(60);
   private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)";
 
   @TempDir private Path directory;

@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Marmot's own writes while the application has read in a transaction, and writes later. */
 @EnabledOnOs(OS.LINUX)
 @Timeout(50) // less than Marmot waits for a reader
+@Tag("ci")
 final class OpenTransactionsTest {
   private static final String[] SCHEMA = {
     "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT, n)", "INSERT INTO t VALUES(1, 0)"

@@ -7,11 +7,14 @@ import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.origin.OriginOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application that reads first and writes later in its transactions, as most libraries do. */
+@Tag("ci")
 final class ReadThenWriteTest {
   /** Prints how many of its transactions failed. */
   private static final String APPLICATION =
@@ -49,7 +52,7 @@ final class ReadThenWriteTest {
     replicator.start(new LocalLogs(replicator), () -> true);
     replicator.flush().toCompletableFuture().join();
     // A start writes its epoch to the file, and a flush does not wait for that.
-    await().until(() -> side.store.state().minEpoch().containsKey(1));
+    await().atMost(Duration.ofMinutes(1)).until(() -> side.store.state().minEpoch().containsKey(1));
     return replicator;
   }
 
@@ -85,7 +88,7 @@ final class ReadThenWriteTest {
   }
 
   @Test
-  @Timeout(60)
+  @Timeout(300)
   void stop_whileTheApplicationWrites_doesNotWait() throws Exception {
     try (Side side = Side.open(directory, 1, SCHEMA)) {
       try (Replicator replicator = start(side)) {

@@ -10,6 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.origin.OriginOptions;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +36,9 @@ class VerboseTest {
                 1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
       replicator.start(new LocalLogs(replicator), () -> true);
       side.run("INSERT INTO t VALUES(1,'secret')");
-      await().until(() -> side.store.newestSeq() > 0 && side.store.pendingChanges() == 0);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> side.store.newestSeq() > 0 && side.store.pendingChanges() == 0);
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(before);

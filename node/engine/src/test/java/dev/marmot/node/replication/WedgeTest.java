@@ -20,6 +20,7 @@ class WedgeTest {
     hangs.inStep(true);
     works.inStep(true);
     await()
+        .atMost(Duration.ofMinutes(1))
         .pollInSameThread()
         .until(
             () -> {

@@ -1,10 +1,12 @@
 package dev.marmot.node.simulation;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real store and the real hooks in the simulation: they answer as the memory store does. */
+@Tag("ci")
 final class TwinTest {
   private static final int SCHEDULES = Integer.getInteger("twins", 12);
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restores from the store of a running node, compared with a plain file. */
 final class RetrievalTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path directory;
 

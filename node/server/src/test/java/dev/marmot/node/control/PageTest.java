@@ -106,7 +106,7 @@ class PageTest {
     assertThat(begun.statusCode()).isEqualTo(202);
     String job = begun.headers().firstValue("Location").orElseThrow();
     await("the result")
-        .atMost(Duration.ofSeconds(10))
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> {
               JsonObject now =
@@ -126,6 +126,7 @@ class PageTest {
     String place = send(verify).headers().firstValue("Location").orElseThrow();
     HttpRequest.Builder job = request(place).header("Authorization", KEY);
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () ->
                 assertThat(send(job).body()).contains("RUNNING", "\"done\" : 3", "\"total\" : 4"));
@@ -136,6 +137,7 @@ class PageTest {
                 .statusCode())
         .isEqualTo(200);
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> assertThat(send(job).body()).contains("FAILED", "Verify was cancelled"));
   }

@@ -7,11 +7,13 @@ import dev.marmot.node.config.AuthKey;
 import dev.marmot.proto.v1.StatusRequest;
 import io.vertx.core.Vertx;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A call ends, wherever a busy machine has stalled it. */
+@Tag("ci")
 class PaneClientTest {
   /**
    * A negative limit has passed before the connection is open; the other one, during the response.

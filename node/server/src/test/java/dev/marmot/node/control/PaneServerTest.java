@@ -307,7 +307,7 @@ class PaneServerTest {
    * in fifteen panes that closed in that moment left the connection open.
    */
   @RepeatedTest(30)
-  @Timeout(20)
+  @Timeout(300)
   void noAnswer_meansUnknownOutcome_onlyWhereSomethingChanges() {
     CompletableFuture<Void> asked = new CompletableFuture<>();
     plane.cluster.silent = true;

@@ -26,10 +26,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the primary's proxy acknowledges, in front of an application that runs a request's SQL. */
+@Tag("ci")
 class AcknowledgedWritesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 

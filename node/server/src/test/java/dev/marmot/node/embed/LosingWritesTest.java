@@ -14,10 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An update that loses before it is sent has left its node by the time that it is confirmed. */
+@Tag("ci")
 class LosingWritesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 

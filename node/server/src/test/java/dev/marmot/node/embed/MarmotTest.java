@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class MarmotTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
   @Test
+  @Tag("ci")
   void twoShops_seeEachOthersPrices(@TempDir Path directory) throws Exception {
     String cluster = LocalPorts.choose(2).bootstrap(2);
     try (EmbeddedShop here = new EmbeddedShop(directory.resolve("a.db"), 1, cluster);
@@ -150,6 +152,7 @@ class MarmotTest {
                 ControlException.class,
                 e -> assertThat(e.kind()).as(e.getMessage()).isEqualTo(Kind.FAILED));
         await()
+            .atMost(Duration.ofMinutes(1))
             .ignoreException(DatabaseFileException.class)
             .untilAsserted(() -> DatabaseLock.take(file, "test").close());
       }

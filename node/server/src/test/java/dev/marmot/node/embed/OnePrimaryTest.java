@@ -18,10 +18,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with a primary, on real Raft, through the Java API. */
+@Tag("ci")
 class OnePrimaryTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 

@@ -19,6 +19,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class SidecarTest {
   }
 
   @Test
+  @Tag("ci")
   void emptyVolumes_bootstrap_lastCommitsArrive_andTheFileStaysUsableWithoutAQuorum()
       throws Exception {
     String bootstrap = LocalPorts.choose(2).bootstrap(2);
@@ -76,9 +78,7 @@ class SidecarTest {
             2,
             "WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 10000) INSERT INTO t SELECT i FROM n");
       }
-      await()
-          .atMost(Duration.ofSeconds(20))
-          .until(() -> sql(1, "SELECT count(*) FROM t") == 10_000);
+      await().atMost(Duration.ofMinutes(1)).until(() -> sql(1, "SELECT count(*) FROM t") == 10_000);
       await().atMost(SOON).until(() -> !first.control().readiness().ready());
       assertThat(first.control().isUsable()).isTrue();
     }

@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** sqlite-jdbc in a second class loader. */
+@Tag("ci")
 class TwoCopiesTest {
   private static final String REMEDY = "class loader that Marmot and the application share";
 

@@ -54,6 +54,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,9 +63,10 @@ import org.junit.jupiter.api.io.TempDir;
  * The feed of one real node. Clusters, kills and the servers of others: scripts/check feed and
  * scripts/check stores.
  */
-@Timeout(120)
+@Timeout(300)
+@Tag("ci")
 final class FeedTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration SOON = Duration.ofSeconds(60);
   @TempDir static Path directory;
   private static RunningNode node;
   private static PaneServer pane;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** When entries of the conflict log count as confirmed. */
 class ConflictWaitersTest {
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration SOON = Duration.ofSeconds(60);
   private static final NodeId TWO = new NodeId(2);
   private static final NodeId THREE = new NodeId(3);
   private static final Receivers ONLY_TWO = new Receivers(List.of(TWO), 1, node -> false);

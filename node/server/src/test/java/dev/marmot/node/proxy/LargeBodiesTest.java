@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,6 +86,7 @@ final class LargeBodiesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("ci")
   void upload_startsAtOnce_andGoesOnWhenTheClientStalls(boolean forwarded) throws Exception {
     ProxiedNodes.Route route = nodes.route(forwarded, Map.of());
     HttpSocket client = route.entry().request(PUT);

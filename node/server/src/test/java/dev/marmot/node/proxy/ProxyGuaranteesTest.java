@@ -16,11 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Durable acknowledgement, routing during failovers, and read-your-writes. */
+@Tag("ci")
 class ProxyGuaranteesTest {
   private static final String UPGRADE =
       "GET / HTTP/1.1\nHost: shop\nConnection: keep-alive, Upgrade\nUpgrade: websocket\n\n";
@@ -38,7 +40,9 @@ class ProxyGuaranteesTest {
   }
 
   private static void awaitHeld(Proxied node) {
-    await().until(() -> node.registry.get("marmot.proxy.held").gauge().value() == 1);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> node.registry.get("marmot.proxy.held").gauge().value() == 1);
   }
 
   @ParameterizedTest
@@ -62,6 +66,7 @@ class ProxyGuaranteesTest {
         .doesNotContain("session", "Retry-After");
     assertThat(route.primary().isLeftAlone()).isTrue();
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(
             () ->
                 route
@@ -111,7 +116,7 @@ class ProxyGuaranteesTest {
 
     export.send(".");
 
-    await().until(() -> node.upstream.stalledSince().isEmpty());
+    await().atMost(Duration.ofMinutes(1)).until(() -> node.upstream.stalledSince().isEmpty());
   }
 
   @Test
@@ -173,6 +178,7 @@ class ProxyGuaranteesTest {
     assertThat(refused.message()).startsWith("HTTP/1.1 403").endsWith("no");
     refused.close();
     await()
+        .atMost(Duration.ofMinutes(1))
         .until(() -> route.entry().registry.get("marmot.proxy.connections").gauge().value() == 0);
   }
 
@@ -289,7 +295,7 @@ class ProxyGuaranteesTest {
     assertThat(drained).isNotDone();
     application.send(OK);
     assertThat(client.message()).endsWith("ok");
-    assertThat(drained).succeedsWithin(LocalApplication.DRAIN.minusSeconds(1));
+    assertThat(drained).succeedsWithin(Duration.ofMinutes(1));
     assertThat(listener.rest()).isEmpty();
   }
 

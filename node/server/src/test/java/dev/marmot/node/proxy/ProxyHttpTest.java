@@ -9,6 +9,7 @@ import static org.awaitility.Awaitility.await;
 import dev.marmot.node.proxy.ProxiedNodes.Proxied;
 import dev.marmot.node.proxy.ProxiedNodes.Route;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -262,7 +263,7 @@ class ProxyHttpTest {
             });
     new Thread(sender).start();
     AtomicInteger before = new AtomicInteger(-1);
-    await().until(() -> before.getAndSet(sent.get()) == sent.get());
+    await().atMost(Duration.ofMinutes(1)).until(() -> before.getAndSet(sent.get()) == sent.get());
     assertThat(sent.get()).as("MiB sent while nothing is read").isLessThan(48);
     for (int i = 0; i < 64; i++) {
       assertThat(Arrays.equals(to.in.readNBytes(block.length), block)).isTrue();

@@ -7,12 +7,14 @@ import dev.marmot.node.start.FirstStarts.Mistake;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /** First starts in random schedules; each mistake of the code around the decisions is found. */
+@Tag("ci")
 final class FirstStartsTest {
   private static final int SCHEDULES = 20_000;
 

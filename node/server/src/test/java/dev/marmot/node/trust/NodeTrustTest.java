@@ -31,6 +31,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -119,6 +120,7 @@ class NodeTrustTest {
   }
 
   @Test
+  @Tag("ci")
   void certificates_nameBothEnds_andWhoCannotTalkIsToldWhy() throws Exception {
     assertThat(call(tls(ours, TWO), tls(ours, ONE))).isEqualTo(ANSWERED);
     assertThat(call(tls(ours, ONE), tls(ours, ONE)))
@@ -153,6 +155,7 @@ class NodeTrustTest {
   }
 
   @Test
+  @Tag("ci")
   void anotherAuthority_endsTheConnectionsOfTheOldOne() throws Exception {
     CertificateFolder next = folder(directory.resolve("next"));
     Path authority = Files.copy(ours.authority(), directory.resolve("ca.crt"));
@@ -165,11 +168,12 @@ class NodeTrustTest {
           ours.certificate("node-1"),
           StandardCopyOption.REPLACE_EXISTING);
       await()
+          .atMost(Duration.ofMinutes(1))
           .until(() -> one.warning().orElse("").contains("the key does not match the certificate"));
       assertThat(pair.call()).as("while the files do not fit").isEqualTo(ANSWERED);
       Files.copy(next.key("node-1"), ours.key("node-1"), StandardCopyOption.REPLACE_EXISTING);
       Files.copy(next.authority(), authority, StandardCopyOption.REPLACE_EXISTING);
-      await().until(() -> pair.call().contains("TLS failed"));
+      await().atMost(Duration.ofMinutes(1)).until(() -> pair.call().contains("TLS failed"));
       assertThat(one.warning()).isEmpty();
     }
   }

@@ -48,17 +48,20 @@ final class RegularVerifyTest {
   @Test
   void theLeader_comparesWhenNobodyDid_andTellsUntilSomebodyKnowsBetter() {
     try (RegularVerify regular = regular(Duration.ofMillis(100))) {
-      await().pollDelay(Duration.ofMillis(300)).until(() -> compared.get() == 0);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollDelay(Duration.ofMillis(300))
+          .until(() -> compared.get() == 0);
       leads.set(true);
-      await().until(() -> !regular.warnings().isEmpty());
+      await().atMost(Duration.ofMinutes(1)).until(() -> !regular.warnings().isEmpty());
       assertThat(regular.warnings())
           .singleElement()
           .asString()
           .startsWith("table notes has other rows on node 2 than on node 1, 3 (compared at ");
       reply = VerifyReply.getDefaultInstance();
-      await().until(() -> regular.warnings().isEmpty());
+      await().atMost(Duration.ofMinutes(1)).until(() -> regular.warnings().isEmpty());
       reply = DIFFERENT;
-      await().until(() -> !regular.warnings().isEmpty());
+      await().atMost(Duration.ofMinutes(1)).until(() -> !regular.warnings().isEmpty());
       leads.set(false);
       latest = new Latest(3, System.nanoTime());
       assertThat(regular.warnings()).isEmpty();
@@ -70,7 +73,10 @@ final class RegularVerifyTest {
     leads.set(true);
     latest = new Latest(0, System.nanoTime() - Duration.ofDays(2).toNanos());
     try (RegularVerify regular = regular(Duration.ZERO)) {
-      await().pollDelay(Duration.ofMillis(200)).until(() -> compared.get() == 0);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .pollDelay(Duration.ofMillis(200))
+          .until(() -> compared.get() == 0);
       assertThat(regular.warnings()).isEmpty();
     }
   }

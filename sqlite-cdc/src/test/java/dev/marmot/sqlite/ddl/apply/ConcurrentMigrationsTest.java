@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * do, the file of each ends with the schema of the common order, and no row changes on the way. Run
  * one seed with {@code -Dseed=N}, others with {@code -Dseeds=FROM-TO}.
  */
+@Tag("ci")
 class ConcurrentMigrationsTest {
   private static final String FIRST =
       "CREATE TABLE t(id INTEGER PRIMARY KEY, a, b);;CREATE TABLE u(id INTEGER PRIMARY KEY, c)";

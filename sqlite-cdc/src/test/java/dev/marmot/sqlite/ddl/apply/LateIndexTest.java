@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ class LateIndexTest {
         "CREATE TABLE t(id TEXT PRIMARY KEY, a TEXT UNIQUE ON CONFLICT REPLACE, b INT NOT NULL)",
         "CREATE TABLE t(id INT, a TEXT, b INT, rowid, _rowid_, oid, PRIMARY KEY(id, a))"
       })
+  @Tag("ci")
   void indexesOfAllKinds_haveAllEntries(String table) throws Exception {
     try (ConvertedFile file = new ConvertedFile(directory, table)) {
       file.execute(ROWS);

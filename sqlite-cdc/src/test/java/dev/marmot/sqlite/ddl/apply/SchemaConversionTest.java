@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -363,6 +364,7 @@ class SchemaConversionTest {
 
   /** Another connection of the same SQLite, and another SQLite, in the middle of their work. */
   @Test
+  @Tag("ci")
   void openConnections_goOn() throws Exception {
     try (ConvertedFile file = shop();
         Connection other = DriverManager.getConnection("jdbc:sqlite:" + file.path);

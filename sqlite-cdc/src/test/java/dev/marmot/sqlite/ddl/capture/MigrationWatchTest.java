@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +72,7 @@ class MigrationWatchTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"OFF", "ON"})
+  @Tag("ci")
   void hooks_logWritesAfterEachAlter(String legacy) throws SQLException {
     file.run("PRAGMA legacy_alter_table=" + legacy);
     for (String alter :
@@ -270,6 +272,7 @@ class MigrationWatchTest {
   }
 
   @Test
+  @Tag("ci")
   void schemaThatKeepsChanging_isTakenAfterAHundredSeconds() throws SQLException {
     for (int i = 0; i < 250; i++) {
       file.run("CREATE TABLE t" + i + "(a)");

@@ -23,6 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -119,6 +120,7 @@ class PinTest {
   }
 
   @Test
+  @Tag("ci")
   void writeAheadLog_startsAnew_besideAnApplicationThatNeverPauses() throws Exception {
     run("PRAGMA synchronous=OFF", "CREATE TABLE big(id INTEGER PRIMARY KEY, x BLOB)");
     Header known = Header.read(application);
@@ -162,7 +164,7 @@ class PinTest {
       goOn.complete(true);
       for (int i = 0; i < 10; i++) {
         pin.renew(known);
-        assertThat(waits.tryAcquire(5, TimeUnit.SECONDS)).as("moving on does not help").isTrue();
+        assertThat(waits.tryAcquire(60, TimeUnit.SECONDS)).as("moving on does not help").isTrue();
       }
 
       try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> true)) {

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -123,13 +124,14 @@ class QuietTest {
   }
 
   @Test
+  @Tag("ci")
   void clientsOfAPrimary_waitOnce_howeverManyTablesFollow() throws SQLException {
     StoredTerm.save(file.application, new WriterTerm(1, 2, false, Map.of()));
     file.whileStopped();
     WaitingClients clients = WaitingClients.of(file.path);
     clients.add();
     file.run("CREATE TABLE users_tmp1(a)");
-    await().pollInSameThread().until(file.watch::settled);
+    await().atMost(Duration.ofMinutes(1)).pollInSameThread().until(file.watch::settled);
 
     file.run("CREATE TABLE users_tmp2(a)");
     assertThat(file.watch.settled()).isTrue();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dmarmot.migrations=5000 -Dmarmot.migrations.from=1} runs other seeds than those of
  * each build.
  */
+@Tag("ci")
 class RandomMigrationsTest {
   private static final List<String> TABLES = List.of("p", "q", "t");
   private static final List<String> COLUMNS = List.of("a", "b", "c", "d", "e");

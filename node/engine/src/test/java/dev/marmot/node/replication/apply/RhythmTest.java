@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class RhythmTest {
@@ -38,7 +39,7 @@ final class RhythmTest {
   @Test
   void awaitPause_nobodyWrites_atOnce() {
     Rhythm rhythm = new Rhythm(commits::get, LONG);
-    await().until(rhythm::isQuiet);
+    await().atMost(Duration.ofMinutes(1)).until(rhythm::isQuiet);
 
     assertThat(timed(rhythm::awaitPause)).isLessThan(LONG);
   }
@@ -49,13 +50,13 @@ final class RhythmTest {
     rhythm.awaitPause();
 
     assertThat(timed(() -> assertThat(rhythm.gather()).isTrue())).isPositive();
-    await().until(() -> !rhythm.gather());
+    await().atMost(Duration.ofMinutes(1)).until(() -> !rhythm.gather());
   }
 
   @Test
   void gather_nobodyWrites_doesNotWait() {
     Rhythm rhythm = new Rhythm(commits::get, LONG);
-    await().until(rhythm::isQuiet);
+    await().atMost(Duration.ofMinutes(1)).until(rhythm::isQuiet);
     rhythm.awaitPause();
 
     assertThat(rhythm.gather()).isFalse();
@@ -65,7 +66,7 @@ final class RhythmTest {
   @Test
   void turn_isUntilWhoeverWaitsLooksAgain_orAsLongAsTheLockWasHeld() {
     Rhythm quiet = new Rhythm(commits::get, LONG);
-    await().until(quiet::isQuiet);
+    await().atMost(Duration.ofMinutes(1)).until(quiet::isQuiet);
     assertThat(millis(quiet, 3)).isEqualTo(3);
     assertThat(millis(quiet, 100)).isEqualTo(35);
     assertThat(millis(quiet, 150)).isEqualTo(60);
@@ -90,13 +91,14 @@ final class RhythmTest {
   }
 
   @Test
+  @Tag("ci")
   void isQuiet_afterACommit_notForAWhile() {
     Rhythm rhythm = new Rhythm(commits::get, LONG);
-    await().until(rhythm::isQuiet);
+    await().atMost(Duration.ofMinutes(1)).until(rhythm::isQuiet);
     commits.incrementAndGet();
 
     assertThat(rhythm.isQuiet()).isFalse();
-    await().until(rhythm::isQuiet);
+    await().atMost(Duration.ofMinutes(1)).until(rhythm::isQuiet);
   }
 
   @Test
@@ -154,6 +156,7 @@ final class RhythmTest {
             LONG);
 
     await()
+        .atMost(Duration.ofMinutes(1))
         .untilAsserted(
             () -> { // a slow write is not repeated
               looks.set(0);
@@ -169,7 +172,7 @@ final class RhythmTest {
   @Test
   void spacing_afterARest_allowsAFewTransactionsAtOnce() {
     Rhythm rhythm = new Rhythm(commits::get, LONG);
-    await().pollDelay(Duration.ofMillis(200)).until(() -> true);
+    await().atMost(Duration.ofMinutes(1)).pollDelay(Duration.ofMillis(200)).until(() -> true);
 
     assertThat(rhythm.spacing(TimeUnit.MILLISECONDS.toNanos(50))).isZero();
     assertThat(LongStream.range(0, 10).map(i -> rhythm.spacing(LONG.toNanos())).max())

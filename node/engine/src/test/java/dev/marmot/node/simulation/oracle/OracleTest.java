@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The oracle on hand-made results. */
+/** The oracle on constructed results. */
 final class OracleTest {
   private static final String MOVE = "UPDATE project SET folder=2 WHERE token='project1'";
   private static final String DELETE = "DELETE FROM folder WHERE token='folder2'";

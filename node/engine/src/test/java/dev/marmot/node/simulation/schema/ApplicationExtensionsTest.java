@@ -8,12 +8,14 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Schema changes that need a collation, function, tokenizer or module of the application. */
+@Tag("ci")
 class ApplicationExtensionsTest {
   private static final String SCHEMA =
       "SELECT sql FROM sqlite_schema WHERE name NOT GLOB '*__marmot_*' ORDER BY name";

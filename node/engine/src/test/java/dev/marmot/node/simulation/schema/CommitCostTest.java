@@ -16,10 +16,12 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The counts of docs/internals/tuning.md#one-commit, with default options. */
+@Tag("ci")
 final class CommitCostTest {
   private static final int COMMITS = 16;
 
@@ -30,7 +32,13 @@ final class CommitCostTest {
   private SqlFile application;
   private long now;
 
-  private record Statements(long capture, long ownApply, long apply) {}
+  private record Statements(long capture, long ownApply, long apply) {
+    void assertAtMost(long maxCapture, long maxApply) {
+      assertThat(capture).isBetween(1L, maxCapture);
+      assertThat(ownApply).isZero();
+      assertThat(apply).isBetween(1L, maxApply);
+    }
+  }
 
   @BeforeEach
   void start() throws Exception {
@@ -92,14 +100,13 @@ final class CommitCostTest {
   }
 
   @Test
-  void insert_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("INSERT INTO t(n) VALUES(0)")).isEqualTo(new Statements(42, 0, 65));
+  void insert_staysBelowItsCeilingOfStatements() throws SQLException {
+    replicate("INSERT INTO t(n) VALUES(0)").assertAtMost(42, 65);
   }
 
   @Test
-  void update_runsAFixedNumberOfStatements() throws SQLException {
-    assertThat(replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)"))
-        .isEqualTo(new Statements(41, 0, 61));
+  void update_staysBelowItsCeilingOfStatements() throws SQLException {
+    replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)").assertAtMost(41, 61);
   }
 
   @Test

@@ -23,12 +23,14 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Node 1 was the primary and has unsent commits when node 2 takes over. */
+@Tag("ci")
 final class DeposedPrimaryTest {
   private static final String ROWS = "SELECT id || ':' || name FROM users ORDER BY id";
 

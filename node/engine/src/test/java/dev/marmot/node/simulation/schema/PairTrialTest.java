@@ -6,10 +6,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code -Dseed=} runs one schema again; the campaign is {@code scripts/simulate --pairs}. */
+@Tag("ci")
 final class PairTrialTest {
   @Test
   void concurrentStatements_endAsOnAPlainFileOrAsTheManualSays(@TempDir Path directory)

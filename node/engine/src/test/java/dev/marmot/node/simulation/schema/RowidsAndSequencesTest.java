@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Under a primary, every file has the rowids and sequences of a plain file. */
+@Tag("ci")
 final class RowidsAndSequencesTest {
   private static final String TAGS = "(name TEXT PRIMARY KEY, n)";
   private static final List<String> SCHEMA =
