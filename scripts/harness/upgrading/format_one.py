@@ -99,7 +99,7 @@ def _upgrade(home: str, stopped: StoppedCluster) -> None:
     stopped.oracle.check(nodes)
     status = one.status()
     expect("the cluster", f"has format {status['clusterFormat']} and {len(status['logs']) - 1} shards",
-           "has format 5 and 16 shards")
+           "has format 6 and 16 shards")
     expect("verify", json.dumps(json.loads(one.ask("/api/v1/verify", 60, "POST"))["report"]), '"equal": true')
 
 

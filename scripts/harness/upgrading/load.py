@@ -22,7 +22,6 @@ class Load:
     def __init__(self, node: Node, has_primary: bool) -> None:
         self.node, self.has_primary = node, has_primary
         self.commits: list[str] = []
-        self.shares_row = True  # whether it also updates the row that all nodes update
         self._stop = threading.Event()
         self._thread = ThreadPoolExecutor(1)
         self._outcome = self._thread.submit(self._run)
@@ -60,16 +59,13 @@ class Load:
         db.execute("BEGIN IMMEDIATE")
         key = db.execute(f"INSERT INTO post(token, body) VALUES({token}, 'new')").lastrowid
         statements = [f"INSERT INTO comment VALUES({token}, {key})",
-                      f"UPDATE post SET body='edited' WHERE token={previous}"]
-        # 1ab7b357 drops all before-images when it renumbers a row, and then loses increments without any upgrade.
-        if self.has_primary or self.node.number == 2:
-            statements.append(f"INSERT INTO event VALUES({token})")
+                      f"UPDATE post SET body='edited' WHERE token={previous}",
+                      f"INSERT INTO event VALUES({token})"]
         if count % 3 == 0:
             statements += [f"DELETE FROM {table} WHERE token={older}" for table in ("comment", "post", "event")]
         elif count % 3 == 1:
             statements.append(f"UPDATE comment SET token=token||' moved' WHERE token={older}")
-        if self.shares_row:
-            statements.append(f"UPDATE total SET hits=hits+1, by_{self.node.number}={token}")
+        statements.append(f"UPDATE total SET hits=hits+1, by_{self.node.number}={token}")
         for statement in statements:
             db.execute(statement)
         db.execute("COMMIT")

@@ -3,16 +3,23 @@ import argparse
 import os
 import re
 import subprocess
+from functools import partial
 from pathlib import Path
+from typing import Callable
 
 from .. import command
 from ..node import SCRIPTS
-from . import fixture, format_one, rolling, rolling_directory, rolling_modes
+from . import fixture, format_one, rolling_directory, rolling_modes, together
 
 # By the format that each writes.
 RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d"}
-# By format, from the first that has modes.
-SCENARIOS = {3: ["all", "primary"], 4: ["all", "primary", "directory", "long-names"]}
+# By format. Only the newest release rolls.
+SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
+    1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
+    4: {"all": together.check, "directory": rolling_directory.check_half_way,
+        "long-names": rolling_directory.check_long_names},
+    5: {"all": partial(rolling_modes.check, has_primary=False),
+        "primary": partial(rolling_modes.check, has_primary=True), "directory": rolling_directory.check}}
 FIXTURES = {3: ["all", "primary"], 4: ["all", "primary", "directory", "init"],
             5: ["all", "primary", "directory", "init"]}
 
@@ -40,19 +47,9 @@ def _format(commit: str) -> int:
     raise RuntimeError(f"{commit} follows no release: name one of {', '.join(RELEASES.values())} or a later commit")
 
 
-def _roll(scenario: str, home: str, old: str) -> None:
-    print(f" scenario {scenario}", flush=True)
-    if scenario == "directory":
-        rolling_directory.check(home, old)
-    elif scenario == "long-names":
-        rolling_directory.check_long_names(home, old)
-    else:
-        rolling_modes.check(home, old, has_primary=scenario == "primary")
-
-
 def _run(commit: str, home: str, options: argparse.Namespace) -> None:
     stored = _format(commit)
-    known = (FIXTURES if options.fixture else SCENARIOS).get(stored, [])
+    known = FIXTURES.get(stored, []) if options.fixture else list(SCENARIOS[stored])
     names = options.names or known
     if unknown := set(names) - set(known):
         raise RuntimeError(f"{commit} has no {', '.join(unknown)}: name {' or '.join(known) or 'only the commit'}")
@@ -64,24 +61,21 @@ def _run(commit: str, home: str, options: argparse.Namespace) -> None:
         fixture.write_tree(home, old, names[0] == "init", options.fixture)
     elif options.fixture:
         fixture.write_mode(home, old, names[0], options.fixture)
-    elif stored == 1:
-        format_one.check(home, old)
-    elif stored == 2:
-        rolling.check(home, old)
     else:
         for name in names:
-            _roll(name, os.path.join(home, name), old)
+            print(f" scenario {name}", flush=True)
+            SCENARIOS[stored][name](os.path.join(home, name), old)
 
 
 def main() -> None:
     """scripts/check upgrade."""
     parser = command.parser("check upgrade", f"""\
-Builds an earlier release, runs three nodes of it, and upgrades them to this version: from format 1 ({RELEASES[1]})
-after all have stopped, otherwise one by one while applications write. Without a commit, checks every release.
+Builds an earlier release, runs three nodes of it, and upgrades them to this version: {RELEASES[5]} rolls while
+applications write; with older ones, a cluster that is half way must say what to do. Without a commit, checks all.
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("names", nargs="*", help=f"from format 3 on, only these of {', '.join(SCENARIOS[4])};"
+    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(SCENARIOS[5])} and long-names;"
                                                  f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()

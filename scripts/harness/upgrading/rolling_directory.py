@@ -1,14 +1,16 @@
 """Upgrades of a cluster with --data-dir, one node after the other."""
+import contextlib
 import itertools
 import os
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from typing import Iterator
 
 from ..command import expect
 from ..node import LAUNCHER, wait
 from .directory import DirectoryCluster, DirectoryNode
 from .primary import make_primary, serves
-from .rolling import expect_newest_format
+from .steps import expect_advice, expect_newest_format
 from .stopped import barrier
 
 LONG_FILE, LONG_FOLDER = "f" * 250, "d" * 250
@@ -20,21 +22,25 @@ def _upgrade(node: DirectoryNode) -> None:
     node.start()
 
 
-def _upload_until(cluster: DirectoryCluster, stop: threading.Event) -> None:
-    for count, node in enumerate(itertools.cycle(cluster.nodes)):
-        if stop.wait(0.02):  # leaves CPU time for the node that starts
+def _upload_until(cluster: DirectoryCluster, node: DirectoryNode, stop: threading.Event) -> None:
+    for count in itertools.count():
+        if stop.wait(0.06):  # leaves CPU time for the node that starts
             return
-        cluster.upload(node, f"{count % 7}/{count}")
+        cluster.upload(node, f"{count % 7}/{node.number}-{count}")
+
+
+def _await_uploads(cluster: DirectoryCluster) -> None:
+    wanted = len(cluster.acknowledged) + 20
+    wait(lambda: len(cluster.acknowledged) >= wanted, "uploads", 60)
 
 
 def _serve_from(cluster: DirectoryCluster, node: DirectoryNode) -> None:
     make_primary(cluster.nodes, node)
-    wanted = len(cluster.acknowledged) + 20
-    wait(lambda: len(cluster.acknowledged) >= wanted, f"uploads on {node.name}", 60)
+    _await_uploads(cluster)
 
 
 def _correct_owner(cluster: DirectoryCluster, primary: DirectoryNode, path: str) -> None:
-    """The manual's step after the upgrade. Only root can give a file away."""
+    """Only root can give a file away."""
     owner = (4321, 4322) if os.geteuid() == 0 else (os.geteuid(), os.getegid())
     os.chown(primary.data / path, *owner)
     primary.data.chmod(0o751)
@@ -46,27 +52,52 @@ def _correct_owner(cluster: DirectoryCluster, primary: DirectoryNode, path: str)
                f"{(file.st_uid, file.st_gid)} {node.data.stat().st_mode & 0o777:o}", f"{owner} 751")
 
 
-def check(home: str, old: str) -> None:
-    """Each node is stopped as the primary, and is the primary again once upgraded: both versions follow each other."""
+@contextlib.contextmanager
+def _under_load(home: str, old: str) -> Iterator[DirectoryCluster]:
+    """A cluster with a client for each proxy. The block upgrades it, and leaves node 3 as the primary."""
     stop = threading.Event()
-    with DirectoryCluster(home, old) as cluster, ThreadPoolExecutor(1) as thread:
-        one, _, three = cluster.nodes
+    with DirectoryCluster(home, old) as cluster, ThreadPoolExecutor(3) as threads:
         cluster.start()
-        cluster.store(one, "first")
-        load = thread.submit(_upload_until, cluster, stop)
+        cluster.store(cluster.nodes[0], "first")
+        loads = [threads.submit(_upload_until, cluster, node, stop) for node in cluster.nodes]
         try:
-            for node in cluster.nodes:
-                _serve_from(cluster, node)
-                _upgrade(node)
-                cluster.await_ready()
-                _serve_from(cluster, node)
+            yield cluster
             expect_newest_format(cluster.nodes)
-            _serve_from(cluster, three)
         finally:
             stop.set()
-            load.result()
+            for load in loads:
+                load.result()
         cluster.check()
-        _correct_owner(cluster, three, "first")
+        _correct_owner(cluster, cluster.nodes[2], "first")
+
+
+def check(home: str, old: str) -> None:
+    """Each node is stopped as the primary, and is the primary again once upgraded: both versions follow each other."""
+    with _under_load(home, old) as cluster:
+        for node in cluster.nodes:
+            _serve_from(cluster, node)
+            _upgrade(node)
+            cluster.await_ready()
+            _serve_from(cluster, node)
+
+
+def check_half_way(home: str, old: str) -> None:
+    """From format 4, whose primary is left over: it serves while it has a majority, and acknowledges nothing after."""
+    with _under_load(home, old) as cluster:
+        one, two, three = cluster.nodes
+        _serve_from(cluster, three)
+        _upgrade(one)
+        expect_advice(one, three)
+        _await_uploads(cluster)
+        two.kill()
+        _upgrade(two)
+        cluster.await_ready(one, two)
+        expect_advice(three, two)
+        _await_uploads(cluster)
+        three.kill()
+        _upgrade(three)
+        cluster.await_ready()
+        _serve_from(cluster, three)
 
 
 def check_long_names(home: str, old: str) -> None:

@@ -1,4 +1,4 @@
-"""The upgrade from format 3 or later: one node after the other under load, with default options or with a primary."""
+"""The upgrade from the predecessor: one node after the other under load, with default options or with a primary."""
 import contextlib
 import json
 import os
@@ -10,7 +10,7 @@ from ..node import Node, wait
 from . import load
 from .oracle import Oracle, rows
 from .primary import make_primary
-from .rolling import SCHEMA, expect_newest_format, kill_first_start
+from .steps import SCHEMA, expect_newest_format, kill_first_start
 from .stopped import await_newest_format, barrier
 
 Loads = dict[Node, load.Load]
@@ -35,24 +35,17 @@ def _violate_constraints(first: Node, later: Node, oracle: Oracle) -> None:
 
 def _upgrade_writers(cluster: Cluster, loads: Loads, oracle: Oracle) -> list[str]:
     """Each node returns with a backlog that conflicts. Returns the values that lose."""
-    undoes = cluster.nodes[0].status()["clusterFormat"] > 3
     for node in cluster.nodes:
         loads[node].await_commits(20)
-        if not undoes:  # format 3 logs no increments, so those that are unsent at the stop can be lost
-            loads[node].shares_row = False
-            loads[node].await_commits(1)
-            barrier(node)
         node.stop()
         other = cluster.nodes[node.number % 3]
         other.create(f"UPDATE item SET v='loses {node.number}' WHERE id={node.number}")
-        if undoes:
-            _violate_constraints(other, node, oracle)
+        _violate_constraints(other, node, oracle)
         other.ask("/api/v1/position", 60)
         oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
         _restart(cluster, node)
         barrier(node)
-        loads[node].shares_row = True
-    return sorted(["loses 1", "loses 2", "loses 3"] + ["1", "2", "3"] * 2 * undoes)
+    return sorted(["loses 1", "loses 2", "loses 3"] + ["1", "2", "3"] * 2)
 
 
 def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
@@ -66,16 +59,6 @@ def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
         loads[node].await_commits(20)
 
 
-def _await_large_blocks(loads: Loads) -> None:
-    """The cluster switches by itself. The oracle has the keys that the applications are told meanwhile."""
-    def sizes() -> set[int]:
-        return {size for node in loads for (size,) in rows(node.db, "(SELECT size FROM __marmot__block)")}
-    wait(lambda: sizes() == {3000}, "the key blocks of this version on all nodes", 60)
-    for each in loads.values():
-        each.await_commits(20)
-    print("  all nodes have switched to large key blocks", flush=True)
-
-
 def _expect_losers(node: Node, wanted: list[str]) -> None:
     """An error unless exactly these values lost."""
     def losers() -> list[str]:
@@ -87,7 +70,7 @@ def _expect_losers(node: Node, wanted: list[str]) -> None:
 
 
 def check(home: str, old: str, has_primary: bool) -> None:
-    """old: the launcher of a release of format 3 or later."""
+    """old: the launcher of the predecessor."""
     one, _, three = nodes = new_nodes(home, 3, *(["--writers=primary"] if has_primary else []))
     oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA + SHELVES)
     for node in nodes:
@@ -106,15 +89,12 @@ def check(home: str, old: str, has_primary: bool) -> None:
             else:
                 losers = _upgrade_writers(cluster, loads, oracle)
             expect_newest_format(nodes)
-            if not has_primary:
-                _await_large_blocks(loads)
             loads[three].await_commits(20)
         commits = [commit for each in loads.values() for commit in each.commits]
         oracle.expect(f"BEGIN; {';'.join(commits)}; COMMIT")
         print(f"  the applications committed {len(commits)} transactions", flush=True)
         for node in nodes:
             barrier(node)
-        # Not under load: in 1ab7b357, a migration makes the pending updates of every table overwrite whole rows.
         oracle.write(three, "ALTER TABLE item ADD COLUMN added DEFAULT 'after the upgrade'")
         barrier(three)
         oracle.check(nodes)

@@ -5,4 +5,7 @@ package dev.marmot.raft;
  *
  * @param cluster cluster id; empty while it belongs to none
  */
-public record PeerIdentity(String cluster, NodeId self, Trust trust) {}
+public record PeerIdentity(String cluster, NodeId self, Trust trust) {
+  /** The newest format of this version, which both ends state when a connection begins. */
+  public static final int FORMAT = 6;
+}

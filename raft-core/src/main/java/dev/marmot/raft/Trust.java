@@ -15,12 +15,16 @@ import javax.net.ssl.SSLContext;
  * @param secret what all nodes of the cluster know; empty: none is asked for
  * @param removed whether a node was taken out of the cluster for ever; asked for each of its calls
  * @param applicants serves those who ask for a certificate; empty: they are refused
+ * @param minFormat what other nodes must state; 0 admits the releases that state no format
  */
 public record Trust(
     Optional<Tls> tls,
     Optional<ClusterSecret> secret,
     Predicate<NodeId> removed,
-    Optional<Applicants> applicants) {
+    Optional<Applicants> applicants,
+    int minFormat) {
+  private static final int FIRST_STATED_FORMAT = 6;
+
   /** Everybody is who he says. */
   public static final Trust NONE = of(Optional.empty(), Optional.empty());
 
@@ -54,12 +58,12 @@ public record Trust(
   }
 
   public Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate<NodeId> removed) {
-    this(tls, secret, removed, Optional.empty());
+    this(tls, secret, removed, Optional.empty(), 0);
   }
 
   /** The same on a node that issues certificates. */
   public Trust serving(Applicants callers) {
-    return new Trust(tls, secret, removed, Optional.of(callers));
+    return new Trust(tls, secret, removed, Optional.of(callers), minFormat);
   }
 
   /** Of a node that knows of no removal. */
@@ -69,7 +73,13 @@ public record Trust(
 
   /** The same, except for nodes that were removed. */
   public Trust except(Predicate<NodeId> gone) {
-    return new Trust(tls, secret, gone, applicants);
+    return new Trust(tls, secret, gone, applicants, minFormat);
+  }
+
+  /** The same in a cluster that uses this format. */
+  public Trust inFormat(int cluster) {
+    return new Trust(
+        tls, secret, removed, applicants, cluster >= FIRST_STATED_FORMAT ? cluster : 0);
   }
 
   /** Whether a caller has to prove anything. */

@@ -78,41 +78,6 @@ public record CapturedChanges(
         keys);
   }
 
-  /** The same for a cluster that does not know {@link #unfinished}. */
-  public CapturedChanges withoutUnfinished() {
-    return new CapturedChanges(
-        rows,
-        maxSeq,
-        newest,
-        base,
-        schemaVersion,
-        file,
-        complete,
-        schema,
-        atMillis,
-        false,
-        checksums,
-        keys);
-  }
-
-  /** Whether a row is from a table with key blocks. */
-  public boolean hasKeyBlocks() {
-    return rows.stream().anyMatch(row -> row.ownership() != RowImage.KeyOwnership.NONE);
-  }
-
-  /** The same for a cluster that does not know them: their rows keep their keys. */
-  public CapturedChanges withoutKeyBlocks() {
-    List<RowImage> fixed =
-        rows.stream()
-            .map(
-                row ->
-                    row.ownership() == RowImage.KeyOwnership.NONE
-                        ? row
-                        : row.numbered(false, RowImage.KeyOwnership.NONE))
-            .toList();
-    return withRows(fixed);
-  }
-
   /** Rows of a schema that nobody changed. */
   public CapturedChanges(
       List<RowImage> rows,

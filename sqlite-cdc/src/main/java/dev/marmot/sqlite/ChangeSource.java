@@ -19,20 +19,13 @@ public interface ChangeSource {
    */
   default void captureSchemaChange() {}
 
-  /** Rows of full-text and R-Tree tables are captured only while all nodes can apply them. */
-  default void sendDocumentsIf(BooleanSupplier allowed) {}
-
   /**
-   * Rows say what was done to them only while all nodes can merge them.
-   *
-   * @param adding whether all nodes know {@link Edit.Kind#WHOLE_ADDING}, too
+   * The origin has started. From now on before-images are remembered, and rows of full-text and
+   * R-Tree tables are captured.
    */
-  default void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {}
+  default void beginSending() {}
 
-  /**
-   * Rowids and sequences are captured only while this node is the single writer, and all nodes take
-   * them.
-   */
+  /** Rowids and sequences are captured only while this node is the single writer. */
   default void sendKeyStateIf(BooleanSupplier alone) {}
 
   /**

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -19,14 +18,12 @@ import java.util.stream.Stream;
  * the key. Thread-safe.
  *
  * @param joined the groups of format 4, in which all unique columns form one
- * @param separate the groups from format 5 on, in which an index ties no columns
- * @param separates whether the cluster has that format
+ * @param groups every column that is no counter is in one of them; an index ties no columns
  * @param indexes the columns on which each UNIQUE index depends
  */
 public record ColumnGroups(
     List<List<Integer>> joined,
-    List<List<Integer>> separate,
-    BooleanSupplier separates,
+    List<List<Integer>> groups,
     List<Integer> counters,
     List<List<Integer>> indexes) {
   private static final Comparator<Edit.Former> BY_COLUMN =
@@ -39,11 +36,6 @@ public record ColumnGroups(
    *     local changes as before
    */
   public record Rebased(List<SqliteValue> row, List<SqliteValue> seen) {}
-
-  /** Every column that is no counter is in one of them. */
-  private List<List<Integer>> groups() {
-    return separates.getAsBoolean() ? separate : joined;
-  }
 
   /** The columns on which UNIQUE indexes depend. */
   public Set<Integer> unique() {
@@ -67,7 +59,7 @@ public record ColumnGroups(
   /** The patch that leads from one row to the other. */
   public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
     List<Edit.Former> former = new ArrayList<>(2);
-    List<List<Integer>> groups = groups();
+
     for (int i = 0; i < groups.size(); i++) {
       List<Integer> group = groups.get(i);
       if (differ(group, before, after)) {

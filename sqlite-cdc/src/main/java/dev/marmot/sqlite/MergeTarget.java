@@ -39,7 +39,7 @@ public interface MergeTarget {
   /** Whether the row's table may have had writes whose keys are not in the change log. */
   boolean mayHaveUnseenWrites(ReplicaRow row);
 
-  /** Whether all members know repairs; for those that no change set causes. */
+  /** Whether the repairs that no change set causes yield to later writes; not in a mirror. */
   boolean repairsYield();
 
   /** Whether the image is known to violate a CHECK, NOT NULL or STRICT type of its table. */

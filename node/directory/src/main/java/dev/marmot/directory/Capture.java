@@ -257,7 +257,7 @@ final class Capture {
   }
 
   private void detachRenamed(CutWriter cut) throws IOException {
-    if (named.size() > 1 && parts.host().knowsReferences()) {
+    if (named.size() > 1) {
       for (Map.Entry<String, String> pair : Renames.among(named, tree, manifest).entrySet()) {
         String source = pair.getValue();
         tree.checkRemoval(source);

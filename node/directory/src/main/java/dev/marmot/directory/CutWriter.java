@@ -14,8 +14,6 @@ final class CutWriter implements Closeable {
   /** Of a cluster's first files, the Raft logs carry so much. The standbys fetch the rest. */
   private static final long FIRST_BYTES = 16 << 20;
 
-  private final DirectoryHost host;
-
   private final Manifest manifest;
   private final PieceWriter pieces;
   private boolean removedDatabase;
@@ -28,7 +26,7 @@ final class CutWriter implements Closeable {
   private final Map<String, Integer> detached = new HashMap<>();
 
   CutWriter(ReplicaParts parts) {
-    this.host = parts.host();
+
     this.manifest = parts.manifest();
     this.pieces = new PieceWriter(parts.options().home().resolve("cut"));
   }
@@ -73,7 +71,7 @@ final class CutWriter implements Closeable {
   void put(long id, long number, ByteString data, ByteString hash) throws IOException {
     FileBlock.Builder block = FileBlock.newBuilder().setNumber(number);
     boolean fetched = manifest.state().getCuts() == 0 && pieces.bytes() > FIRST_BYTES;
-    if ((fetched || hash.equals(FileBlocks.ZEROS_HASH)) && (lacksData || host.knowsReferences())) {
+    if (fetched || hash.equals(FileBlocks.ZEROS_HASH)) {
       block.setHash(hash);
       lacksData |= fetched;
     } else {

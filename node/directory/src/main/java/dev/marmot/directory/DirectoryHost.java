@@ -26,11 +26,8 @@ public interface DirectoryHost {
   /** The paths that the application has mapped for writing, which raises no event. */
   Set<String> mappedPaths();
 
-  /** Whether all members know owners. */
-  boolean replicatesOwners();
-
-  /** Whether all members know renames, and blocks without data. */
-  boolean knowsReferences();
+  /** Called before the primary reads a path, so that a simulation can write at that moment. */
+  default void beforeRead() {}
 
   /** Whether its options and its vote let this node be the primary. */
   boolean isEligible();

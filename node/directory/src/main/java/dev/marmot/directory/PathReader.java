@@ -191,11 +191,8 @@ final class PathReader {
     }
 
     boolean read(boolean lock) throws IOException {
-      if (parts.host().replicatesOwners()) {
-        parts.owners().describe(tree.resolve(path), stat, known.map(Manifest.Item::entry), entry);
-      } else if (before().hasOwner()) {
-        entry.setOwner(before().getOwner()).setSpecialMode(before().getSpecialMode());
-      }
+      parts.host().beforeRead();
+      parts.owners().describe(tree.resolve(path), stat, known.map(Manifest.Item::entry), entry);
       if (stat.type() != FileStat.Type.FILE) {
         forget(path);
         readMetadata();

@@ -53,7 +53,7 @@ final class Primary {
   Primary(ReplicaParts parts, TopDirectory top, boolean mayEmpty) throws IOException {
     this.top = top;
     this.standbys = new Survey(parts);
-    this.withOwners = parts.host().replicatesOwners() && !parts.owners().takeUnrecorded();
+    this.withOwners = !parts.owners().takeUnrecorded();
     this.parts = parts;
     this.manifest = parts.manifest();
     this.capture = new Capture(parts);
@@ -102,7 +102,7 @@ final class Primary {
             || endsSeeding();
     if (!wanted && parts.now() < cutAt) {
       return false;
-    } else if (!withOwners && parts.host().replicatesOwners()) {
+    } else if (!withOwners) {
       withOwners = true;
       parts.watcher().rescan();
     }

@@ -30,7 +30,7 @@ final class TopDirectory {
             && state.getCuts() > 0
             && parts.owners().isOwn(stat)
             && stat.mode() == FileAudit.OWNER_ACCESS;
-    if (!parts.host().replicatesOwners() || asJoined || applied.equals(standing())) {
+    if (asJoined || applied.equals(standing())) {
       return Optional.empty();
     }
     FileEntry.Builder entry =

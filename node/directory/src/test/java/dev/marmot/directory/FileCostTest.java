@@ -9,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The bytes that renames, holes, logs and a cluster's first files cost. */
+@Tag("ci")
 final class FileCostTest extends TwoNodes {
   private static final String ALBUM =
       "mkdir a b; for f in a/1 a/2 a/3 b/1; do head -c 300000 /dev/urandom > $f; done";
@@ -92,20 +94,6 @@ final class FileCostTest extends TwoNodes {
 
     assertThat(content(two.root)).isEqualTo(content(one.root));
     assertThat(two.setAside()).containsExactly("a: wrong");
-  }
-
-  @Test
-  void olderMember_getsTheContentOfRenamesAndHoles() throws IOException {
-    cluster.owners = false;
-    shell(one.root, ALBUM);
-    cluster.startWith(one);
-    cluster.settle(one);
-    long sent = one.capturedBytes();
-    shell(one.root, "mv a c; truncate -s 1000000 holes");
-    cluster.settle(one);
-
-    assertThat(one.capturedBytes() - sent).isGreaterThan(1_900_000);
-    assertThat(content(two.root)).isEqualTo(content(one.root));
   }
 
   @Test

@@ -32,13 +32,13 @@ final class TestCluster implements AutoCloseable {
   Set<DirectoryRule> leftOut = Set.of();
   List<String> excluded = List.of();
   int seed;
-  boolean owners = true;
+
   Set<String> mapped = Set.of();
   Supplier<Runnable> pause = () -> () -> {};
   int pauses;
   long fetches;
 
-  /** Runs before the primary reads any path, among other moments. */
+  /** Runs before the primary reads any path. */
   Runnable onRead = () -> {};
 
   long term;
@@ -198,14 +198,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     @Override
-    public boolean replicatesOwners() {
+    public void beforeRead() {
       onRead.run();
-      return owners;
-    }
-
-    @Override
-    public boolean knowsReferences() {
-      return owners;
     }
 
     @Override

@@ -8,10 +8,10 @@ import dev.marmot.proto.v1.FileEntry;
 import dev.marmot.proto.v1.FileOwner;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * What {@code find} says on the primary is the oracle for a standby, a former primary and a backup.
  */
+@Tag("ci")
 final class UnusualPathsTest extends TwoNodes {
   private static final String LIST =
       "find . -printf '%p %y %m %u:%g %l\\n' -type f -printf '%p %T@\\n' -execdir /usr/bin/cksum {} ';' | sort";
@@ -75,23 +76,6 @@ final class UnusualPathsTest extends TwoNodes {
     assumeRoot();
     replicates(
         "mkdir d; touch d/f g root; ln -s root l; chown -h daemon:bin . d l; chown 4711:4712 d/f; chgrp bin g");
-  }
-
-  @Test
-  void upgradedCluster_takesTheOwnersFromTheServerThatHasThem() throws IOException {
-    assumeRoot();
-    cluster.owners = false;
-    shell(one.root, "mkdir d; echo a >d/f; chown -R daemon:bin .");
-    shell(two.root, "chmod 700 .");
-    String expected = list(one.root);
-    cluster.startWith(one);
-    cluster.failOverTo(two);
-    assertThat(list(two.root)).doesNotContain("daemon");
-    cluster.owners = true;
-    cluster.settle(two);
-    cluster.failOverTo(one);
-    cluster.settle(one);
-    assertThat(List.of(list(one.root), list(two.root))).containsOnly(expected);
   }
 
   @Test

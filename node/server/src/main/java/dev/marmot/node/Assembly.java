@@ -120,9 +120,9 @@ final class Assembly {
     ClusterFormat format = new ClusterFormat(identity.getFormat(), directory::format);
     LateParts late = new LateParts();
     ConflictSharing sharing =
-        parts.add(new ConflictSharing(self, store, format, late.raft(), late.peers()));
+        parts.add(new ConflictSharing(self, store, late.raft(), late.peers()));
     retain(store, directory, sharing);
-    Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
+    Replicator replicator = new ProtocolSettings(config, prepared).replicator();
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(new VerifyReadings(self.value(), store));
     replicator.onFence(readings::fired);
@@ -136,10 +136,10 @@ final class Assembly {
     ConflictFetcher fetcher = parts.add(new ConflictFetcher(self, late.raft(), store, replicator));
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
-    SettingsWatch settings = settings(store, format);
+    SettingsWatch settings = settings(store);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
-    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft(), format);
+    TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     Availability availability = new Availability(config, parts, replica, proxy);
     addAll(handlers, dealer.handlers(), availability.handlers(), proxy.handlers());
     addAll(handlers, late.rollCall(config, identity, store, dealer), fetcher.handlers());
@@ -156,7 +156,7 @@ final class Assembly {
     directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
     late.peers().complete(peers);
-    Primaries primaries = availability.start(raft, format, meters);
+    Primaries primaries = availability.start(raft, meters);
     NodeParts node =
         new NodeParts(
             config, identity, store, replicator, replica, raft, peers, primaries, availability);
@@ -166,7 +166,7 @@ final class Assembly {
     return serve(node, opened, late, meters, fetcher);
   }
 
-  private SettingsWatch settings(SqliteReplicaStore store, ClusterFormat format) {
+  private SettingsWatch settings(SqliteReplicaStore store) {
     return parts.add(
         new SettingsWatch(
             self,
@@ -174,8 +174,7 @@ final class Assembly {
                 config.shared(
                     store.settings().map(ClusterSettings::defaults).orElse(SharedOptions.DEFAULT)),
             store::settings,
-            store.policy()::present,
-            format));
+            store.policy()::present));
   }
 
   private RaftNode openRaft(RaftOptions options, Replicator replicator) throws IOException {
@@ -295,7 +294,7 @@ final class Assembly {
         (agreed, take) -> {
           if (!first.isOver()) {
             opened.rows().keep(agreed, take);
-            // All founders are up, so even the first writes get the newest format and merge.
+            // All founders are up, so the cluster has its newest format when it is ready.
             node.peers().hearAll().join();
           }
           takePart(raft, first, agreed);

@@ -10,8 +10,6 @@ import dev.marmot.node.exec.ApplicationMeters;
 import dev.marmot.node.exec.ApplicationPort;
 import dev.marmot.node.exec.ReleaseTrial;
 import dev.marmot.node.exec.Supervisor;
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.maintenance.ApplicationCalls;
 import dev.marmot.node.maintenance.ApplicationControl;
@@ -94,21 +92,12 @@ final class Availability implements Served {
   }
 
   /** Call before the replica starts. */
-  Primaries start(RaftNode raft, ClusterFormat format, Meters meters) {
-    Primaries primaries =
-        parts.add(
-            new Primaries(
-                config, replica, raft, early.voter(), () -> format.allows(WireFeature.PRIMARY)));
+  Primaries start(RaftNode raft, Meters meters) {
+    Primaries primaries = parts.add(new Primaries(config, replica, raft, early.voter()));
     early.later().complete(primaries);
     Maintenance hold =
         parts.add(
-            new Maintenance(
-                config.self(),
-                maintenanceFile,
-                raft,
-                primaries,
-                replica::position,
-                () -> format.allows(WireFeature.MAINTENANCE)));
+            new Maintenance(config.self(), maintenanceFile, raft, primaries, replica::position));
     maintenance.complete(hold);
     proxy.upstream().hold(hold);
     hold.start(() -> supervised.ifPresent(Supervisor::wake));
@@ -227,7 +216,7 @@ final class Availability implements Served {
   @Override
   public List<String> warnings() {
     return Stream.of(
-            obstacle().map(List::of),
+            trial.flatMap(ReleaseTrial::obstacle).map(List::of),
             supervised.map(Supervisor::warnings),
             Optional.of(maintenance.join().warnings()),
             Optional.of(proxy.warnings()),

@@ -55,7 +55,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
                 raft::members));
     parts.add(directory::stop); // before the logs that it reads and proposes to
     Meters meters = member.meters();
-    Primaries primaries = availability.start(raft, member.format, meters);
+    Primaries primaries = availability.start(raft, meters);
     DirectoryArchive archive =
         parts.add(
             new DirectoryArchive(
@@ -63,7 +63,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     member.takePart(
         raft,
         () -> {
-          directory.start(raft, links::to, member.format, application(primaries, availability));
+          directory.start(raft, links::to, application(primaries, availability));
           archive.start();
         });
     DirectoryData data = new DirectoryData(raft, directory, primaries, availability, archive);

@@ -76,7 +76,7 @@ final class MemberAssembly {
     this.start = MemberStart.prepare(config, directory, progress);
     progress.accept("opening the raft logs");
     this.format = new ClusterFormat(start.identity().getFormat(), directory::format);
-    this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft, format);
+    this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft);
     this.first = new FirstStart(start.content(), this::position, failed);
   }
 
@@ -110,7 +110,12 @@ final class MemberAssembly {
                 handlers)
             .withRetention(config.retained()::logs)
             .withLargeEntries(identity.getFromFormatOne())
-            .withTrust(config.security().trust().except(node -> removed.test(node.value())));
+            .withTrust(
+                config
+                    .security()
+                    .trust()
+                    .except(node -> removed.test(node.value()))
+                    .inFormat(identity.getFormat()));
     RaftNode raft =
         parts.add(
             registrar.open(

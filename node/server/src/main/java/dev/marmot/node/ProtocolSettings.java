@@ -2,7 +2,6 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.SchemaHold;
@@ -18,14 +17,13 @@ import java.util.function.Predicate;
 
 /** What the options of a node mean for its replication and its raft logs. Immutable. */
 record ProtocolSettings(NodeConfig config, Prepared prepared) {
-  Replicator replicator(ClusterFormat format) {
+  Replicator replicator() {
     Replicator replicator =
         new Replicator(
             config.self().value(),
             prepared.store(),
             prepared.epochs(),
             OriginOptions.DEFAULT
-                .withFeatures(format::allows)
                 .withInlineLimit(config.replication().inlineLimit())
                 .withMostRows(config.replication().maxChangeSetRows())
                 .withWhole(
@@ -61,7 +59,12 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
                 handlers)
             .withRetention(config.retained()::logs)
             .withLargeEntries(prepared.identity().getFromFormatOne())
-            .withTrust(config.security().trust().except(removed));
+            .withTrust(
+                config
+                    .security()
+                    .trust()
+                    .except(removed)
+                    .inFormat(prepared.identity().getFormat()));
     return prepared.joining() ? options.joining() : options;
   }
 }

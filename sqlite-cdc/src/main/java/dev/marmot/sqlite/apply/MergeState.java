@@ -184,7 +184,7 @@ public final class MergeState {
   }
 
   boolean repairsYield() {
-    return images != null && images.allHaveFormatFour();
+    return images != null;
   }
 
   void repairAsPrimary() {

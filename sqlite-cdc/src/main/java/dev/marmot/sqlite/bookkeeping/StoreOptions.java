@@ -33,7 +33,6 @@ import java.util.function.Supplier;
  *     empty leaves the choice to SQLite
  * @param keepBoth whether of two rows that were inserted under one INTEGER PRIMARY KEY, which
  *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
- * @param separateUnique whether all members merge the columns of UNIQUE indexes one by one
  * @param schema how changes of the schema replicate; empty: they are made on each node by hand
  * @param historyBytes heap for pending keys and their versions in flight; the rest waits on disk
  * @param leftOut empty, except in the simulation
@@ -49,7 +48,6 @@ public record StoreOptions(
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
     BooleanSupplier keepBoth,
-    BooleanSupplier separateUnique,
     Optional<SchemaPace> schema,
     long historyBytes,
     Set<MergeRule> leftOut) {
@@ -85,7 +83,6 @@ public record StoreOptions(
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
         () -> false,
-        () -> true,
         Optional.empty(),
         Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
         Set.of());
@@ -128,10 +125,6 @@ public record StoreOptions(
   /** The same, and both of two rows that were inserted under one key stay, or not. */
   public StoreOptions withKeepBoth(boolean both) {
     return with(next -> next.keepBoth = () -> both);
-  }
-
-  public StoreOptions withSeparateUnique(BooleanSupplier allowed) {
-    return with(next -> next.separateUnique = allowed);
   }
 
   /** The same with another size of the conflict log. */
@@ -198,7 +191,6 @@ public record StoreOptions(
         next.maxRowBytes,
         next.keysOf,
         next.keepBoth,
-        next.separateUnique,
         next.schema,
         next.historyBytes,
         next.leftOut);
@@ -213,7 +205,7 @@ public record StoreOptions(
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();
     private BooleanSupplier keepBoth = keepBoth();
-    private BooleanSupplier separateUnique = separateUnique();
+
     private Optional<SchemaPace> schema = schema();
     private long historyBytes = historyBytes();
     private Set<MergeRule> leftOut = leftOut();

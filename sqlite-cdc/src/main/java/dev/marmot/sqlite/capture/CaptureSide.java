@@ -70,7 +70,7 @@ public final class CaptureSide implements AutoCloseable {
   private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
   private volatile long seqFloor;
   private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
-  private volatile BooleanSupplier sendsDocuments = () -> false;
+  private volatile boolean sendsDocuments;
   private volatile BooleanSupplier writesAlone = () -> false;
   private long newestVersion = -1;
   private long newest;
@@ -139,8 +139,8 @@ public final class CaptureSide implements AutoCloseable {
   }
 
   /** Thread-safe. */
-  public void sendDocumentsIf(BooleanSupplier allowed) {
-    sendsDocuments = allowed;
+  public void sendDocuments(boolean wanted) {
+    sendsDocuments = wanted;
   }
 
   /** See {@link dev.marmot.sqlite.ChangeSource#sendKeyStateIf}. Thread-safe. */
@@ -150,7 +150,7 @@ public final class CaptureSide implements AutoCloseable {
 
   /** Whether all nodes can apply the rows of full-text and R-Tree tables. Thread-safe. */
   public boolean sendsDocuments() {
-    return sendsDocuments.getAsBoolean();
+    return sendsDocuments;
   }
 
   /** How many rows are too large to be sent. Thread-safe. */

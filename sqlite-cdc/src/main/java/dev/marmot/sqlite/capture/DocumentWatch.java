@@ -61,7 +61,7 @@ final class DocumentWatch {
   private record Batch(DocumentHashes hashes, Kind kind, long[] rowids) {}
 
   /**
-   * @param allowed whether all nodes can apply documents
+   * @param allowed whether documents are sent yet
    */
   DocumentWatch(
       Connection connection,

@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,8 +36,7 @@ public final class BeforeImages implements AutoCloseable {
   private final AtomicLong fallbacks = new AtomicLong();
   private volatile MirrorLink mirror;
   private volatile MergePolicy policy;
-  private volatile BooleanSupplier allowed = () -> false;
-  private volatile BooleanSupplier adding = () -> false;
+
   private volatile boolean active;
   private volatile long scanned;
   private volatile long bytes;
@@ -106,9 +104,7 @@ public final class BeforeImages implements AutoCloseable {
   }
 
   /** The file is open and its rows are about to be sent; nothing is remembered before. */
-  public void begin(BooleanSupplier allNodesMerge, BooleanSupplier allNodesAdd) {
-    adding = allNodesAdd;
-    allowed = allNodesMerge;
+  public void begin() {
     change(
         () -> {
           sending = true;
@@ -118,11 +114,6 @@ public final class BeforeImages implements AutoCloseable {
 
   public MergePolicy policy() {
     return policy;
-  }
-
-  /** Whether all members add logged increments and know repairs. */
-  public boolean allHaveFormatFour() {
-    return adding.getAsBoolean();
   }
 
   StoreOptions options() {
@@ -183,8 +174,7 @@ public final class BeforeImages implements AutoCloseable {
     if (!active) {
       return captured;
     }
-    RowEdits edits =
-        new RowEdits(this, versions, shadowed, allowed.getAsBoolean(), captured.base());
+    RowEdits edits = new RowEdits(this, versions, shadowed, captured.base());
     List<RowImage> rows = edits.describe(view, afterSeq, captured.rows());
     fallbacks.addAndGet(edits.fallbacks());
     return captured.withRows(rows);

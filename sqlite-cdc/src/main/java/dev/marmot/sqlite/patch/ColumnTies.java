@@ -203,7 +203,6 @@ public record ColumnTies(
     return new ColumnGroups(
         unite(Stream.concat(Stream.of(unique), ties.stream()), counters),
         unite(Stream.concat(referenced.stream(), ties.stream()), counters),
-        options.separateUnique(),
         places(counters),
         table.uniqueIndexes().stream()
             .map(

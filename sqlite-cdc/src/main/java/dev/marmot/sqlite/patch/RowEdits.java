@@ -21,8 +21,7 @@ public final class RowEdits {
   private final MergePolicy policy;
   private final StoreOptions options;
   private final Shadowed shadowed;
-  private final boolean allowed;
-  private final boolean adding;
+
   private final PendingVersions.Base base;
   private int fallbacks;
 
@@ -37,18 +36,13 @@ public final class RowEdits {
   /**
    * @param position of the file in the capture's transaction
    */
-  RowEdits(
-      BeforeImages images,
-      PendingVersions versions,
-      Shadowed shadowed,
-      boolean allowed,
-      long position) {
-    this.adding = images.allHaveFormatFour();
+  RowEdits(BeforeImages images, PendingVersions versions, Shadowed shadowed, long position) {
+
     this.versions = versions;
     this.policy = images.policy();
     this.options = images.options();
     this.shadowed = shadowed;
-    this.allowed = allowed;
+
     this.base = new PendingVersions.Base(position, versions.applied(), Set.of());
   }
 
@@ -73,10 +67,10 @@ public final class RowEdits {
         continue;
       }
       KeyHistory history = versions.get(table, row.keyHash());
-      RowImage edited = row;
-      if (allowed && row.resent()) {
+      RowImage edited;
+      if (row.resent()) {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
-      } else if (allowed) {
+      } else {
         edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
         edited =
             history != null && history.onlyRepairsAfter(afterSeq)
@@ -142,10 +136,7 @@ public final class RowEdits {
 
   private RowImage withIncrements(RowImage whole, KeyHistory history, long afterSeq) {
     RowImage before =
-        adding
-            ? history.withoutIncrements(
-                whole, afterSeq, versions.inheritedCutUpTo(), policy, options)
-            : null;
+        history.withoutIncrements(whole, afterSeq, versions.inheritedCutUpTo(), policy, options);
     if (before == null) {
       return whole;
     }

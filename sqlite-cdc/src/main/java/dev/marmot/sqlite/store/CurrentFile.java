@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -93,13 +92,13 @@ final class CurrentFile implements AutoCloseable {
     }
   }
 
-  void sendDocumentsIf(BooleanSupplier allowed) {
-    whenMoving(sides -> sides.capture().sendDocumentsIf(allowed));
-    sides().capture().sendDocumentsIf(allowed);
+  void sendDocuments(boolean wanted) {
+    whenMoving(sides -> sides.capture().sendDocuments(wanted));
+    sides().capture().sendDocuments(wanted);
   }
 
-  void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
-    Consumer<StoreSides> begin = sides -> sides.beforeImages().begin(allowed, adding);
+  void beginBeforeImages() {
+    Consumer<StoreSides> begin = sides -> sides.beforeImages().begin();
     whenMoving(begin);
     begin.accept(sides());
   }

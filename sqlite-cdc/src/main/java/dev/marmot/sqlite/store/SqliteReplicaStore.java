@@ -230,13 +230,14 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public void sendDocumentsIf(BooleanSupplier allowed) {
-    file.sendDocumentsIf(allowed);
+  public void beginSending() {
+    sendDocuments(true);
+    file.beginBeforeImages();
   }
 
-  @Override
-  public void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
-    file.sendEditsIf(allowed, adding);
+  /** Whether capture looks for changed rows of full-text and R-Tree tables. */
+  public void sendDocuments(boolean wanted) {
+    file.sendDocuments(wanted);
   }
 
   @Override

@@ -22,7 +22,7 @@ final class PackedRowsTest {
     TableShape shape =
         new TableShape("t", false, List.of("k"), all.stream().map(i -> "c" + i).toList());
     List<List<Integer>> single = all.stream().skip(1).map(List::of).toList();
-    ColumnGroups groups = new ColumnGroups(single, single, () -> true, List.of(0), List.of());
+    ColumnGroups groups = new ColumnGroups(single, single, List.of(0), List.of());
     for (int i = 0; i <= 1_000 / columns; i++) {
       List<SqliteValue> values = all.stream().map(column -> value(random)).toList();
       RowImage before = new RowImage(shape, List.of(value(random)), values, false, false, i);

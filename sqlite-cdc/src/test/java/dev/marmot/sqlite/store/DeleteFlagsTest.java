@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,8 +47,8 @@ final class DeleteFlagsTest {
             directory,
             "CREATE VIRTUAL TABLE ft USING fts5(v)",
             "INSERT INTO ft(ft, rank) VALUES('crisismerge', 2)")) {
-      pair.a.store.sendDocumentsIf(() -> true);
-      pair.b.store.sendDocumentsIf(() -> true);
+      pair.a.store.sendDocuments(true);
+      pair.b.store.sendDocuments(true);
       deleteTermThatCameBack(pair, "ft");
     }
   }
@@ -80,6 +81,7 @@ final class DeleteFlagsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"prefix='1 2'", "detail=column", "detail=none", "D = 'No'"})
+  @Tag("ci")
   void randomWrites_smallPages_indexStaysSound(String options) throws SQLException {
     try (Pair pair = withTriggers(options, "'pgsz', 64")) {
       writeAtRandom(pair);

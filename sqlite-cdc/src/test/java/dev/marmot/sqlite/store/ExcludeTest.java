@@ -92,7 +92,7 @@ class ExcludeTest {
           "INSERT INTO r VALUES(1,0,1)",
           "ANALYZE");
 
-      a.store.sendDocumentsIf(() -> true);
+      a.store.sendDocuments(true);
       assertThat(a.capture().orElseThrow().rows())
           .map(RowImage::table)
           .containsExactlyInAnyOrder("t", "f", "r");
@@ -104,7 +104,7 @@ class ExcludeTest {
   void fullTextTableThatIsDroppedByHand_sendsNoDeletes() throws SQLException {
     String create = "CREATE VIRTUAL TABLE f USING fts5(body)";
     try (Replica a = Replica.open(directory, 1, create, "INSERT INTO f VALUES('a'),('b')")) {
-      a.store.sendDocumentsIf(() -> true);
+      a.store.sendDocuments(true);
       assertThat(a.run("DROP TABLE f").capture()).isEmpty();
       a.run(create, "INSERT INTO f VALUES('a')");
 

@@ -3,6 +3,7 @@ package dev.marmot.node.format;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.marmot.proto.v1.Formats;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
@@ -18,7 +19,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterFormat {
   /** The newest format that this version reads and writes. */
-  public static final int SUPPORTED = 5;
+  public static final int SUPPORTED = PeerIdentity.FORMAT;
+
+  /**
+   * The format of the one release that can run beside this version. A new node begins with it,
+   * since its cluster may still have members of that release.
+   */
+  public static final int PREDECESSOR = 5;
 
   /** The format of the one release that shares this transport and reports no format. */
   private static final int UNREPORTED = 2;
@@ -40,10 +47,10 @@ public final class ClusterFormat {
   }
 
   /**
-   * @param stored what the storage holds; less than 2 before the first switch
+   * @param stored what the storage holds; see {@link #opening}
    */
   public ClusterFormat(int stored, Storage storage) {
-    this.current = Math.max(stored, UNREPORTED);
+    this.current = stored;
     this.storage = storage;
   }
 
@@ -51,9 +58,12 @@ public final class ClusterFormat {
     return current;
   }
 
-  /** Whether every present and future member understands the feature. */
-  public boolean allows(WireFeature feature) {
-    return current >= feature.format();
+  /**
+   * The format in which a node opens a directory that has recorded this one. A cluster from before
+   * the predecessor switches at once, which keeps its upgraded nodes apart from the others.
+   */
+  public static int opening(int recorded) {
+    return recorded < PREDECESSOR ? SUPPORTED : recorded;
   }
 
   /** What this node reports to the others. */

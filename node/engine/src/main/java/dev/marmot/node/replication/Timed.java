@@ -41,13 +41,8 @@ final class Timed {
       }
 
       @Override
-      public void sendDocumentsIf(BooleanSupplier allowed) {
-        source.sendDocumentsIf(allowed);
-      }
-
-      @Override
-      public void sendEditsIf(BooleanSupplier allowed, BooleanSupplier adding) {
-        source.sendEditsIf(allowed, adding);
+      public void beginSending() {
+        source.beginSending();
       }
 
       @Override

@@ -146,19 +146,13 @@ public record Archive(ObjectStore store, Packing packing) {
   /**
    * Stores a snapshot.
    *
-   * @param current whether all members know chunks and dated folders
    * @param progress told how many bytes are stored; what it throws ends the work
    */
   public StoredFile save(
-      Path snapshot,
-      long position,
-      String history,
-      TablePatterns excluded,
-      boolean current,
-      LongConsumer progress)
+      Path snapshot, long position, String history, TablePatterns excluded, LongConsumer progress)
       throws IOException {
     try {
-      return new SnapshotUpload(this, snapshot, position, history, progress).run(excluded, current);
+      return new SnapshotUpload(this, snapshot, position, history, progress).run(excluded);
     } catch (IOException e) {
       throw failure("write to", e);
     }
@@ -170,7 +164,7 @@ public record Archive(ObjectStore store, Packing packing) {
    * @param after position up to which they are stored
    * @param feed gives the pieces that follow a stored position; none when there are no more
    * @param scratch a file that may be overwritten
-   * @param dated whether all members know dated folders
+   * @param dated whether the newest snapshot keeps releases without dated folders from restoring
    * @return up to where they are stored now
    */
   public long ship(

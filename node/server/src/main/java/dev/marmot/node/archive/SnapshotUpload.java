@@ -67,18 +67,23 @@ final class SnapshotUpload {
   }
 
   /** A small database stays one file, which needs no tool but zstd. */
-  StoredFile run(TablePatterns excluded, boolean current) throws IOException {
+  StoredFile run(TablePatterns excluded) throws IOException {
     boolean directory = BackupFile.isBackup(snapshot);
-    boolean chunked = current && (directory || Files.size(snapshot) > Archive.PART_BYTES);
+    boolean chunked = directory || Files.size(snapshot) > Archive.PART_BYTES;
     emptyScratch(); // a process may have been killed during its upload
     try {
-      Optional<StoredFile> parent = chunked ? putChunks(directory) : Optional.empty();
+      Optional<StoredFile> parent = Optional.empty();
+      if (chunked) {
+        parent = putChunks(directory);
+      } else {
+        putWhole();
+      }
       StoredFile saved =
-          new StoredFile(history, Sort.SNAPSHOTS, position, chunked ? 0 : putParts(), now, ".json");
+          new StoredFile(history, Sort.SNAPSHOTS, position, chunked ? 0 : 1, now, ".json");
       Path json =
           Files.writeString(
               PrivateFiles.create(scratch.resolve("json")),
-              new StoredSnapshot(bytes, checksum.getValue(), excluded, directory, current, chunks)
+              new StoredSnapshot(bytes, checksum.getValue(), excluded, directory, true, chunks)
                   .json());
       patiently(() -> archive.store().put(saved.name(), json));
       // A pruning deletes descriptions before it looks which chunks are needed, so one sees the
@@ -94,25 +99,19 @@ final class SnapshotUpload {
     }
   }
 
-  private int putParts() throws IOException {
+  private void putWhole() throws IOException {
     Path packed = PrivateFiles.create(scratch.resolve("part"));
     byte[] buffer = new byte[BUFFER_BYTES];
-    int parts = 0;
-    try (InputStream in = Files.newInputStream(snapshot)) {
-      while (bytes < Files.size(snapshot)) {
-        try (OutputStream out = archive.packing().pack(packed)) {
-          for (int i = 0; i < Archive.PART_BYTES / BUFFER_BYTES; i++) {
-            int length = in.readNBytes(buffer, 0, buffer.length);
-            count(buffer, length);
-            out.write(buffer, 0, length);
-          }
-        }
-        StoredFile part =
-            new StoredFile(history, Sort.PARTS, position, ++parts, now, archive.packing().suffix());
-        patiently(() -> archive.store().put(part.name(), packed));
+    try (InputStream in = Files.newInputStream(snapshot);
+        OutputStream out = archive.packing().pack(packed)) {
+      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+        count(buffer, length);
+        out.write(buffer, 0, length);
       }
     }
-    return parts;
+    StoredFile part =
+        new StoredFile(history, Sort.PARTS, position, 1, now, archive.packing().suffix());
+    patiently(() -> archive.store().put(part.name(), packed));
   }
 
   /** Returns the snapshot whose chunks it has used again. */

@@ -8,8 +8,6 @@ import dev.marmot.directory.Exclusions;
 import dev.marmot.directory.PathScope;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
@@ -135,15 +133,13 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
    * @param links for calls that carry blocks
    */
   public void start(
-      RaftNode node,
-      Function<NodeId, PeerMethod.Callee> links,
-      ClusterFormat format,
-      Application application) {
+      RaftNode node, Function<NodeId, PeerMethod.Callee> links, Application application) {
+
     // The watchdog of an earlier process stops its application within a lease.
     long lease = config.availability().election().lease().toMillis();
     long stoppedAt = term().primary() == self ? lease : 0;
     raft.complete(node);
-    replica.start(new Host(self, node, links, format, application, mapped, stoppedAt));
+    replica.start(new Host(self, node, links, application, mapped, stoppedAt));
     loop.start();
   }
 
@@ -163,7 +159,6 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
       int self,
       RaftNode logs,
       Function<NodeId, PeerMethod.Callee> links,
-      ClusterFormat format,
       Application application,
       MappedFiles mapped,
       long stoppedAt)
@@ -194,16 +189,6 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
     @Override
     public Set<String> mappedPaths() {
       return mapped.paths(application.processes());
-    }
-
-    @Override
-    public boolean replicatesOwners() {
-      return format.allows(WireFeature.OWNERS);
-    }
-
-    @Override
-    public boolean knowsReferences() {
-      return format.allows(WireFeature.BLOCK_REFERENCES);
     }
 
     @Override

@@ -6,8 +6,6 @@ import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.StoreConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.snapshot.SnapshotSaver;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SaveSnapshotReply;
@@ -40,11 +38,11 @@ final class Archivist {
   private final StoreConfig config;
   private final Archive archive;
   private final SnapshotSaver saver;
-  private final ClusterFormat format;
+
   private final StoreOwner owner;
 
-  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver, ClusterFormat format) {
-    this.format = format;
+  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver) {
+
     this.owner = new StoreOwner(config, parts.book());
     this.parts = parts;
     this.config = config;
@@ -58,10 +56,6 @@ final class Archivist {
 
   Stream<String> warnings() {
     return owner.warnings();
-  }
-
-  private boolean isCurrent() {
-    return format.allows(WireFeature.STORE_CHUNKS);
   }
 
   /** Stores a snapshot now, on the saver's thread. */
@@ -83,7 +77,6 @@ final class Archivist {
                   snapshot.facts().getPositionIndex(),
                   history,
                   parts.config().replication().excluded(),
-                  isCurrent(),
                   done -> task.step("storing the snapshot", () -> done, () -> size));
           return SaveSnapshotReply.newBuilder().setFile(saved.name()).setBytes(size);
         });
@@ -199,8 +192,6 @@ final class Archivist {
     /** Whether the newest snapshot keeps earlier releases from reading what follows it. */
     private boolean current;
 
-    private boolean savingCurrent;
-
     /** Whether the store has a snapshot that the changes from the first position on continue. */
     private boolean hasBase;
 
@@ -211,8 +202,8 @@ final class Archivist {
     }
 
     void step(Duty duty) {
-      if (saving == null && (Instant.now().isAfter(due) || (isCurrent() && !current && !failed))) {
-        savingCurrent = isCurrent();
+      if (saving == null && (Instant.now().isAfter(due) || (!current && !failed))) {
+
         saving = save(SaveSnapshotRequest.getDefaultInstance()).toCompletableFuture();
       } else if (saving != null && saving.isDone()) {
         finish(saving, duty);
@@ -230,7 +221,7 @@ final class Archivist {
         if (hasBase) {
           due = Instant.now().plus(config.every());
         }
-        current = savingCurrent;
+        current = true;
         if (hasBase) {
           owner.prune(saved.join().getFile());
         }

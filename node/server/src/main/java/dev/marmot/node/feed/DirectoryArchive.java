@@ -29,8 +29,7 @@ public final class DirectoryArchive implements AutoCloseable {
       TurnDealer dealer) {
     this.cuts = new CutSource(config, dealer.book(), replica);
     this.saver = new SnapshotSaver(config.self().toString(), backups, work);
-    this.archivist =
-        config.feed().store().map(store -> new Archivist(cuts, store, saver, dealer.format()));
+    this.archivist = config.feed().store().map(store -> new Archivist(cuts, store, saver));
     this.duties =
         new Duties(
             cuts,

@@ -1,7 +1,6 @@
 package dev.marmot.node.feed;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.SinkStates;
 import dev.marmot.proto.v1.SinkTurn;
 import dev.marmot.proto.v1.TurnsReply;
@@ -27,16 +26,15 @@ public final class TurnDealer {
   private final NodeId self;
   private final CompletableFuture<RaftNode> raft;
   private final SinkBook book;
-  private final ClusterFormat format;
+
   private final Turns turns = new Turns();
 
   /**
    * @param cluster its id
    */
-  public TurnDealer(
-      NodeConfig config, String cluster, CompletableFuture<RaftNode> raft, ClusterFormat format)
+  public TurnDealer(NodeConfig config, String cluster, CompletableFuture<RaftNode> raft)
       throws IOException {
-    this.format = format;
+
     this.self = config.self();
     this.raft = raft;
     this.book = new SinkBook(Feed.directory(config).resolve("sinks"), cluster);
@@ -48,10 +46,6 @@ public final class TurnDealer {
     DurableFile.write(
         Files.createDirectories(Feed.directory(config)).resolve("sinks"),
         SinkStates.newBuilder().setContinues(history).build().toByteArray());
-  }
-
-  ClusterFormat format() {
-    return format;
   }
 
   SinkBook book() {

@@ -4,7 +4,7 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.StateDirectory;
-import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.trust.NodeTls;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -20,8 +20,6 @@ import java.util.stream.Collectors;
 
 /** What identities say, and how two of them differ. Pure functions. */
 public final class Identities {
-  /** Until the cluster switches to a format that releases of format 2 must refuse. */
-  private static final int FORMAT = 1;
 
   private Identities() {}
 
@@ -47,7 +45,7 @@ public final class Identities {
             .map(Identities::address)
             .toList();
     return NodeIdentity.newBuilder()
-        .setFormat(config.replicatesDirectory() ? WireFeature.DIRECTORY.format() : FORMAT)
+        .setFormat(ClusterFormat.PREDECESSOR)
         .setCluster(clusterId(config.cluster() + authority(config), members))
         .setClusterName(config.cluster())
         .setNodeId(config.self().value())
@@ -64,7 +62,7 @@ public final class Identities {
   /** The same, with what no option decides: the formats that the directory has recorded. */
   public static NodeIdentity withFormats(NodeIdentity identity, NodeIdentity stored) {
     return identity.toBuilder()
-        .setFormat(Math.max(identity.getFormat(), stored.getFormat()))
+        .setFormat(Math.max(identity.getFormat(), ClusterFormat.opening(stored.getFormat())))
         .setFromFormatOne(identity.getFromFormatOne() || stored.getFromFormatOne())
         .setWholeTransactions(stored.getWholeTransactions())
         .build();

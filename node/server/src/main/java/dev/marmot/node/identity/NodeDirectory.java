@@ -33,7 +33,6 @@ import java.util.stream.Stream;
 public final class NodeDirectory implements AutoCloseable {
   private final Path path;
   private final Closeable lockFile;
-  private volatile int recordedFormat;
 
   private NodeDirectory(Path path, Closeable lockFile) {
     this.path = path;
@@ -84,9 +83,7 @@ public final class NodeDirectory implements AutoCloseable {
       return Optional.empty();
     }
     try {
-      NodeIdentity identity = NodeIdentity.parseFrom(Files.readAllBytes(file));
-      recordedFormat = identity.getFormat();
-      return Optional.of(identity);
+      return Optional.of(NodeIdentity.parseFrom(Files.readAllBytes(file)));
     } catch (InvalidProtocolBufferException e) {
       throw new IOException(
           "cannot read %s: it is damaged (%s); restore it from a backup"
@@ -98,12 +95,6 @@ public final class NodeDirectory implements AutoCloseable {
   /** Writes the identity durably. */
   public synchronized void identity(NodeIdentity identity) throws IOException {
     DurableFile.write(path.resolve("identity"), identity.toByteArray());
-    recordedFormat = identity.getFormat();
-  }
-
-  /** The cluster's format in the identity that was last read or written; cheap. */
-  public int recordedFormat() {
-    return recordedFormat;
   }
 
   /** Records the cluster's format in the identity, where older releases check it. */

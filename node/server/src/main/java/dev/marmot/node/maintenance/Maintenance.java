@@ -24,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +41,7 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
   private final RaftNode raft;
   private final WriteAccess access;
   private final LongSupplier position;
-  private final BooleanSupplier supported;
+
   private final Loop loop;
   private final Random ids = new SecureRandom();
 
@@ -56,20 +55,14 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
 
   /**
    * @param position of this node's data
-   * @param supported whether all members know this state
    */
   public Maintenance(
-      NodeId self,
-      MaintenanceFile file,
-      RaftNode raft,
-      WriteAccess access,
-      LongSupplier position,
-      BooleanSupplier supported) {
+      NodeId self, MaintenanceFile file, RaftNode raft, WriteAccess access, LongSupplier position) {
     this.file = file;
     this.raft = raft;
     this.access = access;
     this.position = position;
-    this.supported = supported;
+
     this.loop = new Loop(self + "-maintenance", this::step);
   }
 
@@ -89,10 +82,7 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
     if (!view.equals(checked)) {
       checked = null;
       // Without a primary, an application also runs without a quorum.
-      if (supported.getAsBoolean()
-          && view.readable()
-          && !exchange().join()
-          && view.role() == WriterRole.PRIMARY) {
+      if (view.readable() && !exchange().join() && view.role() == WriterRole.PRIMARY) {
         return RETRY_MILLIS;
       }
       checked = view;
@@ -147,11 +137,7 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
 
   /** The cluster's state. Blocks, and fails without a majority. */
   public MaintenanceState read() {
-    if (!supported.getAsBoolean()) {
-      throw new ControlException(
-          Kind.UNAVAILABLE,
-          "cannot do this yet: a member runs an older version or has not answered; see `marmot status`");
-    } else if (!exchange().join()) {
+    if (!exchange().join()) {
       throw new ControlException(
           Kind.UNAVAILABLE,
           "cannot do this without a majority of the nodes; start the others, or if they are lost, run `marmot recover`");

@@ -1,7 +1,5 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.peer.ConflictWaiters.Receivers;
 import dev.marmot.proto.v1.FetchConflictsReply;
 import dev.marmot.proto.v1.FetchConflictsRequest;
@@ -27,7 +25,7 @@ public final class ConflictSharing implements AutoCloseable {
 
   private final NodeId self;
   private final SqliteReplicaStore store;
-  private final ClusterFormat format;
+
   private final CompletableFuture<RaftNode> raft;
   private final CompletableFuture<PeerWatch> peers;
   private final ConflictWaiters waiters;
@@ -38,12 +36,11 @@ public final class ConflictSharing implements AutoCloseable {
   public ConflictSharing(
       NodeId self,
       SqliteReplicaStore store,
-      ClusterFormat format,
       CompletableFuture<RaftNode> raft,
       CompletableFuture<PeerWatch> peers) {
     this.self = self;
     this.store = store;
-    this.format = format;
+
     this.raft = raft;
     this.peers = peers;
     this.waiters = new ConflictWaiters(self, this::logEnd, this::ask);
@@ -103,7 +100,7 @@ public final class ConflictSharing implements AutoCloseable {
   }
 
   private CompletableFuture<Void> share(Receivers receivers, Duration timeout) {
-    return receivers.nodes().isEmpty() || !format.allows(WireFeature.FETCH_CONFLICTS)
+    return receivers.nodes().isEmpty()
         ? CompletableFuture.allOf()
         : waiters.share(receivers, timeout);
   }

@@ -96,13 +96,13 @@ public final class PeerCalls {
           Optional<String> tooOld =
               format.refusal(
                   request.getIdentity().getNodeId(), request.getFormats().getSupported());
-          if (tooOld.isPresent() && request.hasIdentity() && !request.hasFormats()) {
-            // A node of format 2 shows the text of a failed call, but not that of a refusal.
+          Standing now = standing.get();
+          if (tooOld.isPresent() && request.hasIdentity() && !now.replicating()) {
+            // A reply would make the caller exit, although its cluster may still use its format.
             return CompletableFuture.failedFuture(new IllegalStateException(tooOld.get()));
           }
           String refusal = Identities.differsFromPeer(identity, request.getIdentity()).orElse("");
           introduced.accept(request.getIdentity());
-          Standing now = standing.get();
           HelloReply.Builder reply =
               HelloReply.newBuilder()
                   .setIdentity(identity)

@@ -1,7 +1,5 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.SettingsReply;
 import dev.marmot.proto.v1.SettingsRequest;
@@ -39,19 +37,18 @@ public final class SettingsWatch implements AutoCloseable {
   private final Supplier<SharedOptions> own;
   private final Supplier<Optional<ClusterSettings>> cluster;
   private final Supplier<MergePolicy> policy;
-  private final ClusterFormat format;
+
   private final PeerRounds rounds;
 
   public SettingsWatch(
       NodeId self,
       Supplier<SharedOptions> own,
       Supplier<Optional<ClusterSettings>> cluster,
-      Supplier<MergePolicy> policy,
-      ClusterFormat format) {
+      Supplier<MergePolicy> policy) {
     this.policy = policy;
     this.own = own;
     this.cluster = cluster;
-    this.format = format;
+
     this.rounds = new PeerRounds(self, "settings", EVERY);
   }
 
@@ -75,8 +72,7 @@ public final class SettingsWatch implements AutoCloseable {
     orderRestoredPolicy(propose);
     Optional<ClusterSettings> present = cluster.get();
     SharedOptions mine = own.get();
-    if (!format.allows(WireFeature.SETTINGS)
-        || (present.filter(it -> it.options().equals(mine)).isPresent() && !isUnordered(present))) {
+    if (present.filter(it -> it.options().equals(mine)).isPresent() && !isUnordered(present)) {
       return;
     }
     List<CompletableFuture<SettingsReply>> replies =
@@ -101,9 +97,7 @@ public final class SettingsWatch implements AutoCloseable {
   /** Another founder may have the same rows without the backup's policy. */
   private void orderRestoredPolicy(Consumer<Fence> propose) {
     MergePolicy first = policy.get();
-    if (first.version() == 0
-        && !Set.of(MergePolicy.MERGE, MergePolicy.OVERWRITE).contains(first)
-        && format.allows(WireFeature.DISTINCT_ROWS)) {
+    if (first.version() == 0 && !Set.of(MergePolicy.MERGE, MergePolicy.OVERWRITE).contains(first)) {
       propose.accept(
           Fence.newBuilder()
               .setId(UUID.randomUUID().toString())

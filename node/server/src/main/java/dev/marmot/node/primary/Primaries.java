@@ -29,7 +29,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +42,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   private final ElectionConfig config;
   private final WritableReplica replica;
   private final LeaseVoter voter;
-  private final BooleanSupplier allowed;
+
   private final RoleKeeper role;
   private final Handover handover;
   private final WriterSwitch writers;
@@ -72,19 +71,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     }
   }
 
-  /**
-   * @param allowed whether all members understand terms
-   */
-  public Primaries(
-      NodeConfig node,
-      WritableReplica replica,
-      RaftNode raft,
-      LeaseVoter voter,
-      BooleanSupplier allowed) {
+  public Primaries(NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter) {
     this.config = node.availability().election();
     this.replica = replica;
     this.voter = voter;
-    this.allowed = allowed;
+
     this.role = new RoleKeeper(node, replica, raft, voter);
     this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
@@ -108,7 +99,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     if (role.isStoppedForSwitch()) {
       runOwn(writers::resumeIfAbandoned);
     } else if (is.term().number() == 0 && config.onePrimary()) {
-      boolean fit = allowed.getAsBoolean() && is.candidate().getObstacle().isEmpty();
+      boolean fit = is.candidate().getObstacle().isEmpty();
       fitSince = !fit ? -1 : fitSince < 0 ? now : fitSince;
       if (fit && now >= Math.max(fitSince, voter.expiry())) {
         runOwn(() -> electFirst(is));
@@ -226,11 +217,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   /** Changes which nodes may write. The first primary is this node, unless another is preferred. */
   public CompletionStage<List<String>> choose(WriterChoice choice) {
-    if (!allowed.getAsBoolean()) {
-      throw new ControlException(
-          Kind.UNAVAILABLE,
-          "cannot change the writers: a member runs an older version or has not answered yet; see `marmot status`");
-    }
+
     return handover
         .survey()
         .thenCompose(

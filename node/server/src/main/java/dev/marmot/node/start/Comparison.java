@@ -1,6 +1,6 @@
 package dev.marmot.node.start;
 
-import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.StartCheck;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
@@ -148,7 +148,10 @@ final class Comparison {
         bringing.put(node, content);
       }
     }
-    Optional<String> witnessProblem = witnessProblem(self, members, witnesses, known);
+    Optional<String> witnessProblem =
+        witnesses.containsAll(members)
+            ? Optional.of("all nodes are witnesses; start at least one with a database")
+            : Optional.empty();
     if (witnessProblem.isEmpty() && wantsMerge(bringing, known)) {
       return merge(self, bringing, known, Agreed.of(own, own, false, files, witnesses).content());
     }
@@ -179,7 +182,7 @@ final class Comparison {
       SortedMap<Integer, FirstContent> bringing,
       Map<Integer, FirstContent> known,
       FirstContent agreed) {
-    Optional<String> problem = MergeChoice.problem(self, bringing, known);
+    Optional<String> problem = MergeChoice.problem(bringing, known);
     int target = MergeChoice.targets(known).first();
     if (problem.isPresent()) {
       return new Differing(problem.get());
@@ -191,29 +194,25 @@ final class Comparison {
         : new AwaitingMerge(target);
   }
 
-  private static Optional<String> witnessProblem(
-      int self, Set<Integer> members, List<Integer> witnesses, Map<Integer, FirstContent> known) {
-    if (witnesses.containsAll(members)) {
-      return Optional.of("all nodes are witnesses; start at least one with a database");
-    }
+  /** Why no cluster can begin with these nodes, whatever their files are. */
+  static Optional<Outcome> refuseOld(int self, Map<Integer, FirstContent> known) {
     List<Integer> old =
-        members.stream()
-            .filter(
-                node ->
-                    node != self
-                        && isTooOld(known.getOrDefault(node, FirstContent.getDefaultInstance())))
+        known.entrySet().stream()
+            .filter(it -> it.getKey() != self && isTooOld(it.getValue()))
+            .map(Map.Entry::getKey)
             .sorted()
             .toList();
-    return witnesses.isEmpty() || old.isEmpty()
+    return old.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "a cluster with a witness needs a newer version; upgrade "
-                + ContentDifferences.nodes(old));
+            new Differing(
+                "this version cannot run beside one so old; upgrade "
+                    + ContentDifferences.nodes(old)));
   }
 
-  /** Whether a node that said this does not know witnesses. */
+  /** Whether a node that said this is from before this version's predecessor. */
   static boolean isTooOld(FirstContent said) {
-    return said.getSupportedFormat() < WireFeature.MEMBER_ROLES.format();
+    return said.getSupportedFormat() < ClusterFormat.PREDECESSOR;
   }
 
   private static Replaced replaced(int self, String why) {

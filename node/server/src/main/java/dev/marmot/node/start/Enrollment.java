@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class Enrollment {
   private static final Logger log = LoggerFactory.getLogger(Enrollment.class);
 
-  /** A cluster that has just started needs a few rounds of reports to raise its format. */
+  /** A new cluster of the predecessor needs a few rounds of reports to reach its format. */
   private static final Duration FORMAT_PATIENCE = Duration.ofSeconds(10);
 
   private static final long PAUSE_MILLIS = 250;
@@ -156,7 +156,7 @@ public final class Enrollment {
     long deadline = System.nanoTime() + FORMAT_PATIENCE.toNanos();
     while (true) {
       DescribeReply reply = new Introduction(config).describe(member, self, newcomer ? self : 0);
-      if (!Joining.needsNewerFormat(config, reply) || System.nanoTime() - deadline > 0) {
+      if (!Joining.isTooOld(reply) || System.nanoTime() - deadline > 0) {
         return reply;
       }
       try {

@@ -4,7 +4,6 @@ import dev.marmot.node.config.ElectionConfig;
 import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -28,8 +27,6 @@ final class FileOptions {
             .withMaxRowBytes(replication.maxRowBytes())
             .withKeepBoth(replication.keepBoth())
             .withConflictRows(config.retained()::conflictRows)
-            .withSeparateUnique(
-                () -> directory.recordedFormat() >= WireFeature.SEPARATE_UNIQUE_COLUMNS.format())
             .withStaging(directory.snapshots());
     StoreOptions keyed =
         replication.keys().blocks() != KeyConfig.Blocks.OFF

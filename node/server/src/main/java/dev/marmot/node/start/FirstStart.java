@@ -117,9 +117,9 @@ public final class FirstStart implements AutoCloseable {
     return Map.ofEntries(
         CONTENT.atOnce(
             request -> {
-              if (own.getIdentity().getWitness() && Comparison.isTooOld(request.getMine())) {
+              if (Comparison.isTooOld(request.getMine())) {
                 throw new IllegalStateException(
-                    "node %d is a witness, which needs a newer version on all nodes"
+                    "node %d runs a newer version; start all nodes of a new cluster with that one"
                         .formatted(self));
               }
               heard(request.getMine());
@@ -204,7 +204,9 @@ public final class FirstStart implements AutoCloseable {
   private boolean look(RaftNode raft, Begin begin) throws IOException, InterruptedException {
     Set<Integer> members =
         raft.members().stream().map(member -> member.id().value()).collect(Collectors.toSet());
-    Outcome outcome = Comparison.decide(self, members, answers.with(own));
+    Map<Integer, FirstContent> known = answers.with(own);
+    Outcome outcome =
+        Comparison.refuseOld(self, known).orElseGet(() -> Comparison.decide(self, members, known));
     if (outcome instanceof Comparison.Merging plan) {
       if (!merge(raft, plan)) {
         return false;

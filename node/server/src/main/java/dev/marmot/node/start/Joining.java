@@ -3,7 +3,7 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.format.WireFeature;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -29,11 +29,11 @@ final class Joining {
                   .formatted(cluster.getClusterName(), config.cluster())
               + " of a member of that cluster, or leave the option out");
     }
-    if (needsNewerFormat(config, reply)) {
+    if (isTooOld(reply)) {
       return Optional.of(
           cannot
-              + "--witness and --non-voting need cluster format %d; upgrade and start all members, then check with `marmot status`"
-                  .formatted(WireFeature.MEMBER_ROLES.format()));
+              + "its cluster uses format %d, which is too old for this version; stop all its nodes, start them with this version, and join again"
+                  .formatted(ClusterFormat.supportedBy(reply.getClusterFormat())));
     }
     if (config.witness()) {
       return Optional.empty(); // the rest is about databases
@@ -61,9 +61,8 @@ final class Joining {
     return Optional.empty();
   }
 
-  /** Whether the node asks for a role that some member may not know. */
-  static boolean needsNewerFormat(NodeConfig config, DescribeReply reply) {
-    return (config.witness() || config.availability().membership().nonVoting())
-        && reply.getClusterFormat() < WireFeature.MEMBER_ROLES.format();
+  /** Whether the cluster may have members from before this version's predecessor. */
+  static boolean isTooOld(DescribeReply reply) {
+    return reply.getClusterFormat() < ClusterFormat.PREDECESSOR;
   }
 }

@@ -32,12 +32,11 @@ final class MergeChoice {
    * @param bringing the nodes that have rows of their own and no --seed-from
    */
   static Optional<String> problem(
-      int self, SortedMap<Integer, FirstContent> bringing, Map<Integer, FirstContent> known) {
+      SortedMap<Integer, FirstContent> bringing, Map<Integer, FirstContent> known) {
     SortedSet<Integer> targets = targets(known);
     int target = targets.first();
     List<Integer> seeded = nodes(known, (node, content) -> content.getSeed() != 0);
-    List<Integer> old =
-        nodes(known, (node, content) -> node != self && Comparison.isTooOld(content));
+
     FirstContent into = bringing.get(target);
     if (targets.size() > 1) {
       return Optional.of(
@@ -51,9 +50,6 @@ final class MergeChoice {
       return Optional.of(
           "cannot merge into node %d, which has no rows of its own; name one of %s"
               .formatted(target, ContentDifferences.nodes(List.copyOf(bringing.keySet()))));
-    } else if (!old.isEmpty()) {
-      return Optional.of(
-          "--merge-into needs a newer version; upgrade " + ContentDifferences.nodes(old));
     }
     return Optional.of(into.getMergeFailure())
         .filter(why -> !why.isEmpty())

@@ -3,7 +3,6 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
 import dev.marmot.sqlite.backup.BackupSettings;
@@ -70,7 +69,8 @@ final class StartFile implements AutoCloseable {
     reading = content;
     boolean known = Adoption.isReplicated(holder);
     VersionPolicy.choose(holder, config.replication().versionDependent());
-    if ((!known && !newcomer && !adopts) || (known && switchesKeys())) {
+    if ((!known && !newcomer && !adopts)
+        || (known && config.replication().keys().blocks() == KeyConfig.Blocks.ALL)) {
       KeyPolicy.setForAll(holder);
     }
     if (!known && !newcomer && !adopts) {
@@ -103,23 +103,6 @@ final class StartFile implements AutoCloseable {
       directory.reset(Optional.empty()); // the file is gone, so that only the cluster has rows
     }
     return store;
-  }
-
-  /** Whether the operator switches a cluster of an earlier release to key blocks for all tables. */
-  private boolean switchesKeys() throws IOException {
-    if (config.replication().keys().blocks() != KeyConfig.Blocks.ALL) {
-      return false;
-    }
-    boolean upgraded =
-        directory
-            .identity()
-            .filter(it -> it.getFormat() >= WireFeature.KEY_BLOCKS.format())
-            .isPresent();
-    if (!upgraded) {
-      log.warn(
-          "--key-blocks all has no effect yet; start this node again when `marmot status` shows that all members are upgraded");
-    }
-    return upgraded;
   }
 
   /** What the opened file held when its changes began to be logged. */

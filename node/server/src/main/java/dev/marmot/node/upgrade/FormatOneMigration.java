@@ -34,9 +34,6 @@ import org.slf4j.LoggerFactory;
 public final class FormatOneMigration {
   private static final Logger log = LoggerFactory.getLogger(FormatOneMigration.class);
 
-  /** No release of format 2 can open a cluster of format 1, so all its members support this. */
-  private static final int CLUSTER_FORMAT = 3;
-
   private final NodeConfig config;
   private final NodeDirectory directory;
 
@@ -138,7 +135,8 @@ public final class FormatOneMigration {
 
   private void convertIdentity() throws IOException {
     NodeIdentity old = directory.identity().orElseThrow();
-    directory.identity(old.toBuilder().setFormat(CLUSTER_FORMAT).setFromFormatOne(true).build());
+    directory.identity(
+        old.toBuilder().setFormat(ClusterFormat.SUPPORTED).setFromFormatOne(true).build());
   }
 
   /** Format 1 numbered the file first, so after a crash the file is one start ahead. */

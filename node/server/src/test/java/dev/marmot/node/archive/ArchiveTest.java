@@ -11,6 +11,7 @@ import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ final class ArchiveTest {
                 });
     Path file = directory.resolve("app.db");
     try (Connection db = DriverManager.getConnection("jdbc:sqlite:" + file)) {
-      Statements.execute(db, "CREATE TABLE t AS SELECT zeroblob(70000000) AS v");
+      Statements.execute(db, "CREATE TABLE t AS SELECT randomblob(70000) AS v");
     }
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, StoreOptions.defaults("n1"));
         StagedReplica staged = store.stage()) {
@@ -99,9 +100,8 @@ final class ArchiveTest {
                   snapshot.state().position(),
                   "h",
                   TablePatterns.NONE,
-                  false,
                   done -> {});
-      assertThat(attempts).containsExactly("PARTS 1", "PARTS 2", "PARTS 2", "SNAPSHOTS 2");
+      assertThat(attempts).containsExactly("PARTS 1", "SNAPSHOTS 1", "SNAPSHOTS 1");
       Archive archive = new Archive(real, Packing.PLAIN);
       assertThat(
               Files.mismatch(
@@ -110,10 +110,32 @@ final class ArchiveTest {
                       .path(),
                   snapshot.path()))
           .isEqualTo(-1);
+
+      byte[] bytes = Files.readAllBytes(snapshot.path());
+      putInTwoParts(real, saved, bytes, directory);
+      assertThat(
+              new Retrieval(archive, words -> {}).fetch("h", directory.resolve("parts.db")).path())
+          .hasBinaryContent(bytes);
       archive.delete(archive.holdings().parts(saved).subList(1, 2));
       assertThatThrownBy(
               () -> new Retrieval(archive, words -> {}).fetch("h", directory.resolve("half.db")))
           .hasMessageContaining("missing or damaged");
+    }
+  }
+
+  /** As formats 2 to 4 stored a large snapshot. */
+  private static void putInTwoParts(
+      ObjectStore real, StoredFile saved, byte[] bytes, Path directory) throws IOException {
+    for (int part = 1; part <= 2; part++) {
+      Path packed = Files.createTempFile(directory, "part", "");
+      try (OutputStream out = Packing.PLAIN.pack(packed)) {
+        out.write(bytes, (part - 1) * bytes.length / 2, bytes.length / 2);
+      }
+      real.put(
+          new StoredFile(
+                  "h", Sort.PARTS, saved.position(), part, saved.time(), Packing.PLAIN.suffix())
+              .name(),
+          packed);
     }
   }
 

@@ -27,10 +27,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of a real directory in an encrypted store. */
+@Tag("ci")
 final class SharedContentTest {
   private static final int MIB = 1 << 20;
   private static final KeepPolicy NEWEST_ONLY = KeepPolicy.parse("0d");
@@ -204,8 +206,7 @@ final class SharedContentTest {
   }
 
   private static StoredFile save(Archive archive, String backup, long position) throws IOException {
-    return archive.save(
-        shared.resolve(backup), position, "h", TablePatterns.NONE, true, done -> {});
+    return archive.save(shared.resolve(backup), position, "h", TablePatterns.NONE, done -> {});
   }
 
   private Path restored(Archive archive, long position) throws IOException {

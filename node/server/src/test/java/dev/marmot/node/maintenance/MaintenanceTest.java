@@ -103,7 +103,7 @@ final class MaintenanceTest {
             (proxy, method, arguments) ->
                 new WriteAccess.View(WriterRole.PRIMARY, Optional.of(self), 1, true, true));
     return new Maintenance(
-        self, Objects.requireNonNull(files.get(self)), raft, access, position::get, () -> true);
+        self, Objects.requireNonNull(files.get(self)), raft, access, position::get);
   }
 
   private PeerMethod.Callee callee(NodeId node) {

@@ -268,7 +268,6 @@ class ComparisonTest {
   private void differingFiles_andNodeThreeSaysMergeIntoTwo() {
     for (int node : THREE) {
       says(node, table("equal", 1, "x"), table("t", node == 3 ? 2 : 1, node == 3 ? "b" : "a"));
-      change(node, content -> content.setSupportedFormat(3));
     }
     change(3, content -> content.setMergeInto(2));
   }
@@ -296,8 +295,7 @@ class ComparisonTest {
     differingFiles_andNodeThreeSaysMergeIntoTwo();
     change(2, content -> content.setMergeFailure("cannot merge: x"));
     assertThat(why(1)).contains("cannot merge: x").contains("restart node 2");
-    change(1, content -> content.setSupportedFormat(0));
-    assertThat(why(2)).contains("upgrade node 1");
+
     takes(1, 2);
     assertThat(why(2)).contains("restart node 1 without --seed-from");
     change(2, content -> content.setMergeInto(3));

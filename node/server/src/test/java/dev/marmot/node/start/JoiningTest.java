@@ -40,7 +40,13 @@ class JoiningTest {
     for (String pattern : excluded) {
       identity.addExcluded(pattern);
     }
-    return DescribeReply.newBuilder().setIdentity(identity).build();
+    return DescribeReply.newBuilder().setIdentity(identity).setClusterFormat(5).build();
+  }
+
+  @Test
+  void aClusterFromBeforeThePredecessor_isRefused() {
+    assertThat(refusal(shop().toBuilder().setClusterFormat(4).build()))
+        .contains("uses format 4", "stop all its nodes");
   }
 
   @Test

@@ -41,10 +41,13 @@ class WitnessComparisonTest {
   }
 
   @Test
-  void aFounderOfAnOlderRelease_keepsTheClusterFromBeginning() {
-    FirstContent old = said(2, 5).toBuilder().clearSupportedFormat().build();
-    assertThat(
-            Comparison.decide(1, MEMBERS, Map.of(1, said(1, 5), 2, old, 3, said(3, 0))).toString())
+  void aFounderFromBeforeThePredecessor_keepsTheClusterFromBeginning() {
+    FirstContent old = said(2, 5).toBuilder().setSupportedFormat(4).build();
+    assertThat(Comparison.refuseOld(1, Map.of(2, old, 3, said(3, 0))))
+        .get()
+        .asString()
         .contains("upgrade node 2");
+    assertThat(Comparison.refuseOld(1, Map.of(2, old.toBuilder().setSupportedFormat(5).build())))
+        .isEmpty();
   }
 }

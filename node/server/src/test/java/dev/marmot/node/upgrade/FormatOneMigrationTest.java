@@ -80,11 +80,11 @@ final class FormatOneMigrationTest {
   @Test
   void aDirectoryOfANewerFormat_isRefused() throws IOException {
     try (NodeDirectory directory = NodeDirectory.open(cluster.directory(3))) {
-      directory.format(6);
+      directory.format(7);
     }
 
     assertThatThrownBy(() -> migrate(config(Map.of())))
-        .hasMessageContaining("it supports format 5, and the cluster uses format 6");
+        .hasMessageContaining("it supports format 6, and the cluster uses format 7");
   }
 
   @Test

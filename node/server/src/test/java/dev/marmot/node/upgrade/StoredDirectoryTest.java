@@ -1,6 +1,7 @@
 package dev.marmot.node.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.marmot.directory.BackupFile;
@@ -10,9 +11,11 @@ import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.control.ControlPlane;
 import dev.marmot.node.start.FromStore;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.MovePrimaryRequest;
 import dev.marmot.proto.v1.StatusRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,12 +30,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What 0d202c14 stored for {@code --data-dir} gives the files of a plain directory. {@code
+ * What earlier releases stored for {@code --data-dir} gives the files of a plain directory. {@code
  * scripts/harness/upgrading/stopped_directory.py} has the writes.
  */
 final class StoredDirectoryTest {
@@ -47,18 +52,17 @@ final class StoredDirectoryTest {
     bootstrap = LocalPorts.choose(3).bootstrap(3);
   }
 
-  @BeforeEach
-  void unpack() throws Exception {
-    StoredCluster.untar("format-4-directory", home);
-  }
-
   @AfterEach
   void stop() {
     nodes.parallelStream().forEach(RunningNode::close);
   }
 
-  @Test
-  void theCluster_keepsAcknowledgedFiles_andSetsTheUnconfirmedOneAside() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {4, 5})
+  @Tag("ci")
+  void theCluster_keepsAcknowledgedFiles_andSetsTheUnconfirmedOneAside(int format)
+      throws Exception {
+    StoredCluster.untar("format-" + format + "-directory", home);
     for (int node = 1; node <= 3; node++) {
       // The node that lacks changes has to become the primary.
       nodes.add(
@@ -94,8 +98,10 @@ final class StoredDirectoryTest {
     assertThat(home.resolve("n2/raft/node-2/set-aside")).doesNotExist();
   }
 
-  @Test
-  void theBackup_restores() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {4, 5})
+  void theBackup_restores(int format) throws Exception {
+    StoredCluster.untar("format-" + format + "-directory", home);
     try (BackupFile backup = BackupFile.open(home.resolve("backup.db"), false);
         RestoreTarget target = new RestoreTarget(home.resolve("restored"))) {
       assertThat(backup.inspect().files()).isPositive();
@@ -104,11 +110,48 @@ final class StoredDirectoryTest {
     assertWhole("restored");
   }
 
-  @Test
-  void theStore_restoresItsSnapshotAndLaterChanges() throws Exception {
+  @ParameterizedTest
+  @ValueSource(ints = {4, 5})
+  void theStore_restoresItsSnapshotAndLaterChanges(int format) throws Exception {
+    StoredCluster.untar("format-" + format + "-directory", home);
     Files.createDirectories(home.resolve("new/data"));
     new FromStore(config(1, "new", "restore-from", home + "/store"), step -> {}).restore();
     assertWhole("new/data");
+  }
+
+  /** The standbys of format 4 gave all files to Marmot's user. */
+  @Test
+  @Tag("ci")
+  void ownersThatFormatFourLacked_comeFromTheServerThatHasThem() throws Exception {
+    assumeThat(System.getProperty("user.name"))
+        .as("only root can give a file away")
+        .isEqualTo("root");
+    StoredCluster.untar("format-4-directory", home);
+    Files.setAttribute(home.resolve("n1/data/script"), "unix:uid", 4711);
+    for (int node = 2; node <= 3; node++) {
+      nodes.add(Node.start(config(node, "n" + node, "candidate", "eligible"), step -> {}));
+    }
+    ControlPlane control = nodes.get(0).control();
+    control.awaitReady(SOON);
+    nodes.add(Node.start(config(1, "n1", "candidate", "preferred"), step -> {}));
+    nodes.get(2).control().awaitReady(SOON);
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(
+            () ->
+                control.answer(
+                        ControlGrpc.getMovePrimaryMethod(),
+                        MovePrimaryRequest.newBuilder().setTo(1).build())
+                    != null);
+
+    for (String node : List.of("n1", "n2", "n3")) {
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  Files.getAttribute(home.resolve(node + "/data/script"), "unix:uid").equals(4711));
+    }
   }
 
   private NodeConfig config(int node, String server, String option, String value) {

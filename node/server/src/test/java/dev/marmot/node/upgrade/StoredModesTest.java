@@ -34,14 +34,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clusters that 1ab7b357 and 0d202c14 wrote reach the rows that their applications' statements give
- * on a plain file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
+ * Clusters that releases of formats 3 to 5 wrote reach the rows that their applications' statements
+ * give on a plain file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
  */
+@Tag("ci")
 final class StoredModesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final List<Integer> NODES = List.of(1, 2, 3);
@@ -75,7 +77,7 @@ final class StoredModesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 4})
+  @ValueSource(ints = {3, 4, 5})
   void writers_keepUnsentCommitsAndConflicts_andGoOnMerging(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, "format-" + format + "-all");
     NODES.forEach(node -> start(cluster, node, Map.of()));
@@ -87,7 +89,7 @@ final class StoredModesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 4})
+  @ValueSource(ints = {3, 4, 5})
   void thePrimary_keepsItsUnsentCommits_andTheDeposedOneRollsBack(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, "format-" + format + "-primary");
     // The mode comes from the files. Another winner of the election would roll node 1 back.

@@ -26,11 +26,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clusters that the earlier releases wrote continue on this version with everything they had. */
+@Tag("ci")
 final class StoredReleasesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
@@ -54,7 +56,7 @@ final class StoredReleasesTest {
     assertThat(Files.exists(cluster.directory(3).resolve("format-1"))).isEqualTo(format == 1);
     start(cluster, 2, options);
     control(2).awaitReady(SOON);
-    assertThat(status(2).getClusterFormat()).as("node 1 is away").isEqualTo(format == 1 ? 3 : 2);
+    assertThat(status(2).getClusterFormat()).as("although node 1 is away").isEqualTo(6);
     start(cluster, 1, options);
     control(1).awaitReady(SOON);
     var unused =
@@ -76,10 +78,10 @@ final class StoredReleasesTest {
 
   private void assertUpgraded(StoredCluster cluster, int node) {
     assertThat(cluster.directory(node).resolve("format-1")).doesNotExist();
-    assertThat(status(node).getClusterFormat()).isEqualTo(5);
+    assertThat(status(node).getClusterFormat()).isEqualTo(6);
     assertThat(status(node).getMembersList())
         .extracting(MemberStatus::getSupportedFormat)
-        .containsExactly(5, 5, 5);
+        .containsExactly(6, 6, 6);
     // Node 1 wrote it with the old release, and it loses only now, to a commit that was unsent.
     assertThat(conflicts(node).getConflictsList())
         .filteredOn(entry -> shows(entry, "Bob"))

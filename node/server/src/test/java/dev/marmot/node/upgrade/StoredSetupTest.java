@@ -19,10 +19,16 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The state directories that {@code init} and {@code join} of 0d202c14 wrote form a cluster. */
+/**
+ * The state directories that {@code init} and {@code join} of earlier releases wrote form a
+ * cluster.
+ */
+@Tag("ci")
 final class StoredSetupTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
@@ -34,9 +40,10 @@ final class StoredSetupTest {
     ports = LocalPorts.choose(2);
   }
 
-  @Test
-  void bothServers_renewTheirCertificates_andShareAllRows() throws Exception {
-    StoredCluster.untar("format-4-init", home);
+  @ParameterizedTest
+  @ValueSource(ints = {4, 5})
+  void bothServers_renewTheirCertificates_andShareAllRows(int format) throws Exception {
+    StoredCluster.untar("format-" + format + "-init", home);
 
     try (RunningNode first = start(1)) {
       first.control().awaitReady(SOON);

@@ -6,6 +6,7 @@ import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
 import dev.marmot.raft.ClusterSecret;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.peer.SecretProof.End;
 import java.io.ByteArrayInputStream;
@@ -81,7 +82,9 @@ final class Handshake {
               : secure(factory().createSocket(socket, null, socket.getPort(), false));
       checkCertificate(callee);
       wire.greet(hello);
-      ByteString challenge = body(wire.greeted(PeerReply.parser()));
+      PeerReply greeting = wire.greeted(PeerReply.parser());
+      ByteString challenge = body(greeting);
+      checkFormat("its version", greeting.getFormat());
       if (trust.secret().isPresent()) {
         prove(wire, new SecretProof(hello, challenge), trust.secret().get());
       }
@@ -158,7 +161,7 @@ final class Handshake {
     if (trust.secret().isPresent()) {
       demand(wire, new SecretProof(hello, SecretProof.nonce()), trust.secret().get());
     } else {
-      wire.greet(PeerReply.getDefaultInstance());
+      wire.greet(welcome().build());
     }
     return new Accepted(
         trusted(wire, caller(hello)),
@@ -178,11 +181,24 @@ final class Handshake {
       throw new DistrustException("the caller does not say which node it is");
     }
     checkCertificate(caller(hello));
+    checkFormat("the caller's version", hello.getFormat());
+  }
+
+  private void checkFormat(String whose, int format) throws DistrustException {
+    if (format < trust.minFormat()) {
+      throw new DistrustException(
+          "%s is incompatible: it is too old to run beside an upgraded node; stop all nodes of that version, and start them with the new one"
+              .formatted(whose));
+    }
+  }
+
+  private static PeerReply.Builder welcome() {
+    return PeerReply.newBuilder().setFormat(PeerIdentity.FORMAT);
   }
 
   /** The caller proves first, so that a stranger gets nothing on which to try guesses. */
   private void demand(Wire wire, SecretProof proof, ClusterSecret secret) throws IOException {
-    wire.greet(PeerReply.newBuilder().setBody(proof.challenge()).build());
+    wire.greet(welcome().setBody(proof.challenge()).build());
     ByteString given = wire.read(PeerRequest.parser()).getBody();
     Optional<byte[]> known =
         secret.keys().stream().filter(one -> proof.holds(End.CALLER, one, given)).findFirst();

@@ -103,6 +103,7 @@ public final class PeerLink implements AutoCloseable {
             .setCluster(caller.cluster())
             .setCaller(caller.self().value())
             .setCallee(member.id().toString())
+            .setFormat(PeerIdentity.FORMAT)
             .build();
     this.trust = caller.trust();
 

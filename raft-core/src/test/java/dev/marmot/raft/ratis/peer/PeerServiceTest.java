@@ -20,6 +20,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 
 /** Calls between nodes that lead to other calls. */
 class PeerServiceTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final NodeId ONE = new NodeId(1);
   private static final NodeId TWO = new NodeId(2);
 
@@ -67,6 +68,27 @@ class PeerServiceTest {
         caller.getOutputStream().write(HexFormat.of().parseHex("00000604000000000000037fffffff"));
 
         assertThatThrownBy(call::join).hasMessageContaining("its version is incompatible");
+      }
+    }
+  }
+
+  @Test
+  void aNodeBelowTheClustersFormat_isRefusedAtEitherEnd() throws Exception {
+    Trust newer = Trust.NONE.inFormat(PeerIdentity.FORMAT + 1);
+    try (PeerServer old = serve(ONE, Map.of());
+        PeerServer upgraded =
+            PeerServer.open(
+                "127.0.0.1", 0, new PeerService(new PeerIdentity("test", ONE, newer), Map.of()));
+        PeerLink fromOld = link(ONE, upgraded);
+        PeerLink toOld =
+            new PeerLink(
+                new PeerIdentity("test", TWO, newer),
+                new Member(ONE, "127.0.0.1", old.port()),
+                timer)) {
+      for (PeerLink link : List.of(fromOld, toOld)) {
+        assertThatThrownBy(() -> link.call("hello", ByteString.EMPTY, PATIENCE).join())
+            .hasMessageContaining("version is incompatible")
+            .hasMessageContaining("stop all nodes of that version");
       }
     }
   }

@@ -1,7 +1,6 @@
 package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
@@ -45,22 +44,14 @@ public final class EntryBuilder {
 
   /** The lowest format that has the item's fields: a node that does not know it stops there. */
   private static int format(OrderItem item) {
-    if (item.getRecord().getFence().hasSettings()) {
-      return WireFeature.SETTINGS.format();
+    Record record = item.getRecord();
+    if (record.getFence().hasSettings() || record.getUndoable()) {
+      return 4;
     }
-    if (item.getRecord().getUndoable()) {
-      return WireFeature.UNDO.format();
+    if (item.hasTerm() || record.getContinued() || record.getJoined() || record.getUnfinished()) {
+      return 3;
     }
-    if (item.hasTerm() || item.getRecord().getContinued()) {
-      return WireFeature.PRIMARY.format();
-    }
-    if (item.getRecord().getJoined()) {
-      return WireFeature.WHOLE_TRANSACTIONS.format();
-    }
-    if (item.getRecord().getUnfinished()) {
-      return WireFeature.UNFINISHED_RECORDS.format();
-    }
-    return item.getRecord().getSchemaChunks() > 0 ? EntryParser.SCHEMA_CHUNKS : EntryParser.CURRENT;
+    return record.getSchemaChunks() > 0 ? EntryParser.SCHEMA_CHUNKS : EntryParser.CURRENT;
   }
 
   /** Whether one more record fits, which would bring the entry to this many rows and bytes. */

@@ -2,7 +2,6 @@ package dev.marmot.node.replication.origin;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.Outlines;
@@ -20,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 
 /** Cuts what was captured into chunks and writes its record. Immutable. */
 public final class Cutter {
@@ -30,20 +28,14 @@ public final class Cutter {
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
-  private final Predicate<WireFeature> allowed;
+
   private final ProtocolRules rules;
 
   /**
    * @param shards number of data shards now; where a chunk goes has no meaning
-   * @param allowed what all members support
    */
-  public Cutter(
-      int self,
-      IntSupplier shards,
-      int inlineLimit,
-      Predicate<WireFeature> allowed,
-      ProtocolRules rules) {
-    this.allowed = allowed;
+  public Cutter(int self, IntSupplier shards, int inlineLimit, ProtocolRules rules) {
+
     this.self = self;
     this.shards = shards;
     this.inlineLimit = inlineLimit;
@@ -121,8 +113,8 @@ public final class Cutter {
         .setCapturedMillis(captured.atMillis())
         .setUnfinished(captured.unfinished())
         .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
-        .setUndoable(allowed.test(WireFeature.UNDO))
-        .setValidated(allowed.test(WireFeature.VALIDATION))
+        .setUndoable(true)
+        .setValidated(true)
         .addAllChecksums(captured.checksums());
     if (captured.keys().getSerializedSize() > 0) {
       record.setKeys(captured.keys());

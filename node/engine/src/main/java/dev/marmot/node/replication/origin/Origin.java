@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.origin;
 
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
@@ -50,9 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class Origin {
   private static final Logger log = LoggerFactory.getLogger(Origin.class);
 
-  private static final long FORMAT_PATIENCE_MILLIS = 5_000;
-  private static final long FORMAT_POLL_MILLIS = 20;
-
   private final int self;
   private final ChangeSource store;
   private final Supplier<ReplicaState> decided;
@@ -86,7 +82,7 @@ public final class Origin {
   private boolean drained;
 
   private long gatherUntil = Long.MIN_VALUE;
-  private long formatDeadline = Long.MAX_VALUE;
+
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
   private volatile long partRows;
@@ -112,21 +108,15 @@ public final class Origin {
     this.counter = counter;
     this.options = options;
     this.rules = rules;
-    this.cutter = new Cutter(self, logs::shards, options.inlineLimit(), options.allowed(), rules);
+    this.cutter = new Cutter(self, logs::shards, options.inlineLimit(), rules);
     this.large = new LargeTransactions(options.limits());
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);
     this.outlines = chunks.outlines();
     this.flight = new Flight(options, rules, outlines);
-    store.sendDocumentsIf(() -> options.allowed().test(WireFeature.DOCUMENTS));
-    store.sendEditsIf(
-        () -> options.allowed().test(WireFeature.MERGING),
-        () -> options.allowed().test(WireFeature.INCREMENTS));
+    store.beginSending();
     store.sendKeyStateIf(
-        () ->
-            options.allowed().test(WireFeature.KEY_STATE)
-                && decided.get().writers().hasOneWriter()
-                && decided.get().writers().primary() == self);
+        () -> decided.get().writers().hasOneWriter() && decided.get().writers().primary() == self);
     this.recordSender = new RecordSender(proposals, rules);
   }
 
@@ -279,12 +269,7 @@ public final class Origin {
     if (withholds) {
       return false;
     }
-    boolean unknown =
-        !options.allowed().test(WireFeature.KEY_BLOCKS) && captured.get().hasKeyBlocks();
-    if (unknown && awaitsFormat(now)) {
-      return false;
-    }
-    send(unknown ? captured.get().withoutKeyBlocks() : captured.get(), standby, state, now);
+    send(captured.get(), standby, state, now);
     drained = capturedSeq >= newestSeq && captured.get().complete() && !sentSchemaChange;
     return true;
   }
@@ -306,7 +291,7 @@ public final class Origin {
       store.sync(); // sent implies durable here
     }
     CapturedChanges changes = standby ? taken.with(List.of()) : withoutSent(taken);
-    boolean marked = options.allowed().test(WireFeature.UNFINISHED_RECORDS);
+
     boolean part = !changes.complete() && state.writers().hasOneWriter() && !standby;
     boolean joined =
         flight.awaitsParts()
@@ -317,7 +302,7 @@ public final class Origin {
     InFlight next =
         joined
             ? cutter.part(nextId(), changes, part)
-            : cutter.cut(nextId(), marked ? changes : changes.withoutUnfinished(), outlines, part);
+            : cutter.cut(nextId(), changes, outlines, part);
     flight.add(next);
     sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;
@@ -336,22 +321,13 @@ public final class Origin {
 
   /** Whether parts share an entry now. A primary's do not once their entry has ended early. */
   private boolean joins() {
-    return options.whole()
-        && options.allowed().test(WireFeature.WHOLE_TRANSACTIONS)
-        && (flight.awaitsParts() || !continuing);
+    return options.whole() && (flight.awaitsParts() || !continuing);
   }
 
   /** An entry's schema changes precede all its rows, so only its first part can bring one. */
   private boolean needsNewEntry(CapturedChanges captured) {
     return captured.schema().stream()
         .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
-  }
-
-  /** A new cluster needs a moment to learn that all its members know key blocks. */
-  private boolean awaitsFormat(long now) {
-    formatDeadline = Math.min(formatDeadline, now + FORMAT_PATIENCE_MILLIS);
-    gatherUntil = now + FORMAT_POLL_MILLIS;
-    return now < formatDeadline;
   }
 
   private CapturedChanges withoutSent(CapturedChanges captured) {

@@ -1,9 +1,7 @@
 package dev.marmot.node.replication.origin;
 
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.sqlite.CaptureLimits;
 import java.time.Duration;
-import java.util.function.Predicate;
 
 /**
  * How a node sends its own changes. Immutable.
@@ -20,7 +18,6 @@ import java.util.function.Predicate;
  * @param sendsAhead whether change sets that are ordered leave room for more before they are
  *     applied here
  * @param whole whether other nodes apply a transaction that exceeds the limits at once
- * @param allowed whether all members understand a feature now
  */
 public record OriginOptions(
     int window,
@@ -31,9 +28,8 @@ public record OriginOptions(
     int inlineLimit,
     Duration retryAfter,
     boolean sendsAhead,
-    boolean whole,
-    Predicate<WireFeature> allowed) {
-  /** For a cluster whose members all have this version; it splits, and does not send ahead. */
+    boolean whole) {
+  /** It splits large transactions, and does not send ahead. */
   public OriginOptions(
       int window,
       long windowBytes,
@@ -51,8 +47,7 @@ public record OriginOptions(
         inlineLimit,
         retryAfter,
         false,
-        false,
-        feature -> true);
+        false);
   }
 
   /** The default of {@code --inline-limit}. */
@@ -69,8 +64,7 @@ public record OriginOptions(
           0,
           Duration.ofMillis(100),
           true,
-          true,
-          feature -> true);
+          true);
 
   private static final int ROWS_A_MILLISECOND = 4;
 
@@ -99,8 +93,7 @@ public record OriginOptions(
         inlineLimit,
         retryAfter,
         sendsAhead,
-        whole,
-        allowed);
+        whole);
   }
 
   /** The same with another inline limit. */
@@ -114,23 +107,7 @@ public record OriginOptions(
         bytes,
         retryAfter,
         sendsAhead,
-        whole,
-        allowed);
-  }
-
-  /** The same for a cluster that may have older members. */
-  public OriginOptions withFeatures(Predicate<WireFeature> features) {
-    return new OriginOptions(
-        window,
-        windowBytes,
-        gatherRows,
-        mostGatherMillis,
-        limits,
-        inlineLimit,
-        retryAfter,
-        sendsAhead,
-        whole,
-        features);
+        whole);
   }
 
   /** The same with large transactions that arrive whole, or in parts. */
@@ -144,7 +121,6 @@ public record OriginOptions(
         inlineLimit,
         retryAfter,
         sendsAhead,
-        atOnce,
-        allowed);
+        atOnce);
   }
 }

@@ -165,9 +165,7 @@ final class ConstraintRacesTest {
         directory,
         SCHEMA,
         new Random(1),
-        node ->
-            node.withWholeTransactions()
-                .withMerging("merge *; counter account.n", Set.of(), () -> true));
+        node -> node.withWholeTransactions().withMerging("merge *; counter account.n", Set.of()));
   }
 
   private static String claim(Random random) {

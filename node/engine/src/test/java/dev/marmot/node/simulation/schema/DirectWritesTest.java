@@ -188,7 +188,7 @@ class DirectWritesTest {
 
   @Test
   void writeThatCaptureHasNotFound_isPendingForTheApplier() throws SQLException {
-    trial.node(2).store().sendDocumentsIf(() -> false);
+    trial.node(2).store().sendDocuments(false);
     trial.writeOnly(2, "UPDATE f SET a='later' WHERE rowid=1");
     trial.step(1, "UPDATE f SET a='earlier' WHERE rowid=1");
 
@@ -226,7 +226,7 @@ class DirectWritesTest {
 
   @Test
   void unsentDocumentOfADroppedTable_isInTheConflictLog() throws SQLException {
-    trial.node(2).store().sendDocumentsIf(() -> false);
+    trial.node(2).store().sendDocuments(false);
     trial.writeOnly(2, "INSERT INTO f(rowid, a) VALUES(3,'mine')");
     trial.step(1, "DROP TABLE f");
 
@@ -234,13 +234,13 @@ class DirectWritesTest {
   }
 
   @Test
-  void documents_waitUntilAllNodesCanApplyThem() throws SQLException {
-    trial.node(1).store().sendDocumentsIf(() -> false);
+  void documentsFromBeforeTheOriginStarted_areSent() throws SQLException {
+    trial.node(1).store().sendDocuments(false);
     trial.step(1, "DELETE FROM f WHERE rowid=1; INSERT INTO p(a) VALUES(1)");
     assertThat(trial.read(2, TEXTS)).hasSize(2);
     assertThat(trial.node(1).store().warnings()).singleElement().asString().startsWith("table f ");
 
-    trial.node(1).store().sendDocumentsIf(() -> true);
+    trial.node(1).store().sendDocuments(true);
     trial.rest();
     trial.assertNodes(TEXTS);
     assertNothingLost();

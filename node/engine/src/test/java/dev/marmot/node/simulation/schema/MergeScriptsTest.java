@@ -115,9 +115,10 @@ final class MergeScriptsTest {
             node ->
                 (script.contains("blocks") ? node.withKeyBlocks() : node)
                     .withWholeTransactions()
-                    .withMerging("counter user.n", leftOut, () -> !lagging.contains(node.id))
-                    .joiningUniqueColumns(() -> script.contains("format 4 on " + node.id))
-                    .inFormatThree(() -> script.contains("format 3")))) {
+                    .withMerging("counter user.n", leftOut)
+                    .sendingAs(
+                        new FormerSender(
+                            () -> lagging.contains(node.id), script.contains("format 3"))))) {
       for (String line : script) {
         play(cluster, line);
       }
@@ -223,6 +224,7 @@ final class MergeScriptsTest {
     synchronized (StoreParts.readSnapshot(node.store())) {
       applied = CompletableFuture.runAsync(node::step);
       Awaitility.await()
+          .atMost(Duration.ofMinutes(1))
           .pollInterval(Duration.ofMillis(1))
           .until(() -> node.store().state().position() > position);
       Shop.execute(file, sql);

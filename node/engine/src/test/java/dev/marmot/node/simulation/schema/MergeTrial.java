@@ -69,10 +69,8 @@ final class MergeTrial {
   private MigratingNode configure(MigratingNode node) {
     return (keyBlocks ? node.withKeyBlocks() : node)
         .withWholeTransactions()
-        .withMerging(
-            "counter account.n; counter tag.n; counter child.n; follow tag",
-            Set.of(),
-            () -> upgraded[node.id]);
+        .withMerging("counter account.n; counter tag.n; counter child.n; follow tag", Set.of())
+        .sendingAs(new FormerSender(() -> !upgraded[node.id], false));
   }
 
   /** Closes the cluster at its end. */

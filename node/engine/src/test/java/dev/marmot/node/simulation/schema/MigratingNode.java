@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.node.mirror.MirrorKeeper;
 import dev.marmot.node.mirror.MirrorUses;
@@ -52,8 +51,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +83,7 @@ final class MigratingNode implements AutoCloseable {
   private boolean standsStill;
   private boolean powerLosses = true;
   private OriginOptions sending = OPTIONS;
+  private FormerSender sender = new FormerSender(() -> false, false);
   private ProtocolRules rules = ProtocolRules.ALL;
   private MergePolicy firstPolicy = MergePolicy.OVERWRITE;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
@@ -143,8 +141,7 @@ final class MigratingNode implements AutoCloseable {
             OPTIONS.inlineLimit(),
             OPTIONS.retryAfter(),
             true,
-            true,
-            OPTIONS.allowed());
+            true);
     return this;
   }
 
@@ -166,45 +163,21 @@ final class MigratingNode implements AutoCloseable {
 
   /** With the policy of a new cluster, or with that of an upgraded one. */
   MigratingNode merging(boolean merges) {
-    return merges ? withMerging("", Set.of(), () -> true) : this;
+    return merges ? withMerging("", Set.of()) : this;
   }
 
-  /**
-   * As in a new cluster, with these rules added.
-   *
-   * @param upgraded whether all members are known to merge
-   */
-  MigratingNode withMerging(String added, Set<MergeRule> leftOut, BooleanSupplier upgraded) {
+  /** As in a new cluster, with these rules added. */
+  MigratingNode withMerging(String added, Set<MergeRule> leftOut) {
     firstPolicy = MergePolicy.MERGE.changed(PolicyRule.parse(added), List.of());
     firstPolicy.saveAsFirst(file);
     UnaryOperator<StoreOptions> before = configured;
     configured = options -> before.apply(options).without(leftOut);
-    sending =
-        sending.withFeatures(
-            feature ->
-                upgraded.getAsBoolean()
-                    || (feature != WireFeature.MERGING && feature != WireFeature.UNDO));
     return this;
   }
 
-  /** As long as a member runs the release of format 3. Call after {@link #withMerging}. */
-  MigratingNode inFormatThree(BooleanSupplier still) {
-    Predicate<WireFeature> before = sending.allowed();
-    sending =
-        sending.withFeatures(
-            feature -> before.test(feature) && (feature.format() <= 3 || !still.getAsBoolean()));
-    return joiningUniqueColumns(still);
-  }
-
-  /** As long as this node does not know that all members have format 5. */
-  MigratingNode joiningUniqueColumns(BooleanSupplier still) {
-    UnaryOperator<StoreOptions> before = configured;
-    configured =
-        options -> {
-          StoreOptions given = before.apply(options);
-          return given.withSeparateUnique(
-              () -> given.separateUnique().getAsBoolean() && !still.getAsBoolean());
-        };
+  /** Sends what the logs of an upgraded cluster can still hold. */
+  MigratingNode sendingAs(FormerSender release) {
+    sender = release;
     return this;
   }
 
@@ -292,7 +265,17 @@ final class MigratingNode implements AutoCloseable {
     applier.follow(mirror);
     DecidedAhead decided =
         new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
-    Origin origin = new Origin(id, copy, store, decided, chunks, epochs, sending, rules, () -> {});
+    Origin origin =
+        new Origin(
+            id,
+            sender.around(copy),
+            sender.around(store),
+            decided,
+            chunks,
+            epochs,
+            sending,
+            rules,
+            () -> {});
     life = new Life(copy, real, interrupted, chunks, mirror, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();

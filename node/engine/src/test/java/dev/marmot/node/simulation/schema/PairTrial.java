@@ -70,7 +70,7 @@ final class PairTrial {
             node ->
                 node.withKeyBlocks()
                     .withWholeTransactions()
-                    .withMerging("counter parent.n; counter child.n", Set.of(), () -> true));
+                    .withMerging("counter parent.n; counter child.n", Set.of()));
   }
 
   private String schema() {

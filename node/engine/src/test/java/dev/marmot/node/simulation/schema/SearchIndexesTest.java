@@ -246,7 +246,7 @@ class SearchIndexesTest {
   @Test
   void valuesThatOnlyOneNodeHas_areNeverReplaced() throws SQLException {
     trial.step(1, "CREATE VIRTUAL TABLE f USING fts5(title, body)");
-    trial.node(2).store().sendDocumentsIf(() -> false);
+    trial.node(2).store().sendDocuments(false);
     trial.writeOnly(2, "INSERT INTO f(rowid, title) VALUES(99, 'mine')");
     trial.step(
         1,

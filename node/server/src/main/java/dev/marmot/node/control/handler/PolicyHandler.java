@@ -2,7 +2,6 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.proto.v1.ChangePolicyRequest;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.PolicyReply;
@@ -59,14 +58,6 @@ record PolicyHandler(NodeParts node) {
     if (added.isEmpty() && removed.isEmpty()) {
       throw ClusterFaults.invalid("add: must name a rule, such as `counter posts.views`");
     }
-    require(WireFeature.MERGING, "merging");
-    for (PolicyRule rule : added) {
-      if (rule.kind() == PolicyRule.Kind.UPSERT) {
-        require(WireFeature.UPSERTS, "the rule upsert");
-      } else if (rule.kind() == PolicyRule.Kind.DISTINCT) {
-        require(WireFeature.DISTINCT_ROWS, "the rule distinct");
-      }
-    }
     MergePolicy present = view().present();
     for (PolicyRule rule : removed) {
       if (!present.rules().contains(rule)) {
@@ -81,15 +72,6 @@ record PolicyHandler(NodeParts node) {
           "add: " + problems.get(0) + "; correct it, or add it anyway with --force");
     }
     return order(added, removed, System.nanoTime() + ORDERED_WITHIN.toNanos(), 0);
-  }
-
-  private void require(WireFeature feature, String name) {
-    if (node.peers().clusterFormat() < feature.format()) {
-      throw new ControlException(
-          Kind.UNAVAILABLE,
-          "cannot change the policy: not all members are known to support %s; upgrade and start them, then try again"
-              .formatted(name));
-    }
   }
 
   private static List<PolicyRule> rules(String option, String text) {

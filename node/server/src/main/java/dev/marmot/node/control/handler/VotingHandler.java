@@ -1,7 +1,6 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.format.WireFeature;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.proto.v1.SetVotingReply;
@@ -25,13 +24,7 @@ record VotingHandler(NodeId self, RaftNode raft, PeerWatch peers) {
     if (raft.witnesses().contains(node)) {
       throw ClusterFaults.invalid(what + "a witness always votes; remove it instead");
     }
-    if (peers.clusterFormat() < WireFeature.MEMBER_ROLES.format()) {
-      throw new ControlException(
-          ControlException.Kind.UNAVAILABLE,
-          what
-              + "that needs cluster format %d; upgrade and start all members first"
-                  .formatted(WireFeature.MEMBER_ROLES.format()));
-    }
+
     if (voting && !node.equals(self) && peers.peer(node).filter(Peer::isReplicating).isEmpty()) {
       throw new ControlException(
           ControlException.Kind.UNAVAILABLE,

@@ -1,0 +1,85 @@
+"""The upgrade from formats 2 to 4, by an operator who restarts one node at a time although all have to stop."""
+import os
+
+from ..cluster import Cluster, new_nodes
+from ..command import expect
+from ..measuring.writers import TABLE, Writers
+from ..node import LAUNCHER, Node, free_ports, wait
+from .oracle import Oracle, rows
+from .steps import ADVICE, SCHEMA, expect_advice, expect_newest_format, kill_first_start
+from .stopped import barrier
+
+
+def _upgrade(node: Node, oracle: Oracle) -> None:
+    """Kills a node, commits on its file, and kills its first start too."""
+    node.kill()
+    oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
+    kill_first_start(node, "epoch")
+    node.start()
+
+
+def _expect_replication(source: Node, target: Node, oracle: Oracle) -> None:
+    key = 10 * source.number + target.number
+    oracle.write(source, f"INSERT INTO item VALUES({key}, 'half way')")
+    wait(lambda: (key, "half way") in rows(target.db, "item"), f"a row of {source.name} on {target.name}", 60)
+    print(f"  {source.name} and {target.name} replicate meanwhile", flush=True)
+
+
+def _expect_refused(node: Node, what: str, wanted: str) -> None:
+    node.start()
+    try:
+        wait(lambda: not node.alive, f"{what} to be refused", 120)
+    finally:
+        node.kill()
+    expect(what, node.said()[-600:], wanted)
+
+
+def _newcomer(home: str, number: int, launcher: str, member: Node) -> Node:
+    raft, pane = free_ports(2)
+    node = Node(number, os.path.join(home, f"n{number}"), f"127.0.0.1:{raft}", pane)
+    node.launcher, node.options = launcher, [f"--join={member.address}"]
+    return node
+
+
+def check(home: str, old: str) -> None:
+    """old: the launcher of a release of format 2, 3 or 4."""
+    one, two, three = nodes = new_nodes(home, 3, "--shards=2")
+    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA)
+    for node in nodes:
+        node.launcher = old
+        node.create(f"{TABLE}; {SCHEMA}")
+    with Cluster(nodes) as cluster:
+        cluster.start()
+        _expect_refused(_newcomer(home, 4, LAUNCHER, one), "a new node in the old cluster", "too old for this version")
+        with Writers(nodes, 0.02) as writers:
+            _upgrade(one, oracle)
+            expect_advice(one, two)
+            expect_advice(two, one)
+            expect(f"{one.name} is not ready", str(one.status()["reasons"]), ADVICE)
+            _expect_replication(two, three, oracle)
+            _upgrade(two, oracle)
+            cluster.await_ready(one, two)
+            expect_advice(three, one)
+            _expect_replication(two, one, oracle)
+            _upgrade(three, oracle)
+            cluster.await_ready()
+            expect_newest_format(nodes)
+        barrier(one)
+        oracle.check(nodes)
+        _expect_refused(_newcomer(home, 5, old, one), "an old node that joins", "upgrade")
+        three.stop()
+        three.launcher = old
+        triggers = rows(three.db, "sqlite_schema WHERE type='trigger'")
+        _expect_refused(three, "the old version on node 3", "format")
+        expect("it left the file alone", str(rows(three.db, "sqlite_schema WHERE type='trigger'") == triggers), "True")
+        three.launcher = LAUNCHER
+        three.start()
+        cluster.await_ready()
+        _expect_writes(nodes, writers)
+
+
+def _expect_writes(nodes: list[Node], writers: Writers) -> None:
+    barrier(nodes[0])
+    wanted = [(number, n, "x" * 100) for number, count in sorted(writers.count.items()) for n in range(count)]
+    for node in nodes:
+        expect(f"{node.name} has the {len(wanted)} writes", str(rows(node.db, "app_write") == wanted), "True")
