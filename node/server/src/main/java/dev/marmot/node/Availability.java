@@ -237,6 +237,7 @@ final class Availability implements Served {
     supervised
         .flatMap(it -> proxy.upstream().address())
         .ifPresent(address -> summary.setApplicationAddress(address.toString()));
+    summary.setBehindWebServer(supervised.filter(Supervisor::isBehindWebServer).isPresent());
     trial.ifPresent(it -> it.describe(summary));
     summary.setApplicationUntried(untried && early.later().join().isEligible());
     proxy.summary().ifPresent(summary::setProxy);
@@ -244,7 +245,7 @@ final class Availability implements Served {
 
   @Override
   public Optional<String> obstacle() {
-    return trial.flatMap(ReleaseTrial::obstacle);
+    return trial.flatMap(ReleaseTrial::obstacle).or(() -> supervised.flatMap(Supervisor::obstacle));
   }
 
   /** Call before the proxy starts: it must finish its requests before the application stops. */

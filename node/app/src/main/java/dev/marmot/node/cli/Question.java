@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Objects;
 
 /** Asks the person at the terminal. Immutable. */
 record Question(Environment environment) {
+  private static final long POLL_MILLIS = 50;
+
   /** The launcher says whether standard input and error are a terminal. */
   boolean isPossible() {
     return environment.variable("MARMOT_INTERACTIVE").isPresent();
@@ -21,7 +24,32 @@ record Question(Environment environment) {
     if (!isPossible()) {
       throw new ControlException(
           Kind.INVALID, "nothing was changed: there is no terminal to ask; to go on, give --yes");
-    } else if (!ask(question + " [y/N]").matches("(?i)y(es)?")) {
+    }
+    requireYes(ask(question + " [y/N]"));
+  }
+
+  /** Returns after a yes, or when no answer comes in time: a script may have a terminal too. */
+  void confirmUnlessSilent(String question, Duration patience)
+      throws IOException, InterruptedException {
+    environment.out().flush();
+    environment
+        .err()
+        .printf("%s Without an answer, it goes on in %d s. [y/N] ", question, patience.toSeconds())
+        .flush();
+    long end = System.nanoTime() + patience.toNanos();
+    while (System.in.available() == 0) {
+      if (System.nanoTime() - end > 0) {
+        environment.err().println();
+        return;
+      }
+      Thread.sleep(
+          POLL_MILLIS); // a read cannot be cancelled, and would take the application's input
+    }
+    requireYes(readLine());
+  }
+
+  private static void requireYes(String answer) {
+    if (!answer.matches("(?i)y(es)?")) {
       throw new ControlException(Kind.FAILED, "nothing was changed");
     }
   }
@@ -30,6 +58,10 @@ record Question(Environment environment) {
   String ask(String question) {
     environment.out().flush();
     environment.err().append(question).append(' ').flush();
+    return readLine();
+  }
+
+  private static String readLine() {
     try {
       return Objects.requireNonNullElse(
               new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))

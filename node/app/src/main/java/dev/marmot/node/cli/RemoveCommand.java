@@ -21,6 +21,11 @@ final class RemoveCommand extends ReplyCommand {
           "Skip the checks that no rows are lost and that a quorum remains. Still needs a quorum now.")
   private boolean force;
 
+  @Option(
+      names = "--require-flush",
+      description = "Fail unless the node has sent all its commits and conflicts.")
+  private boolean requireFlush;
+
   RemoveCommand(Environment environment) {
     super(environment);
   }
@@ -28,10 +33,15 @@ final class RemoveCommand extends ReplyCommand {
   @Override
   ExitCode run() {
     RemoveRequest request =
-        RemoveRequest.newBuilder().setNode(Numbers.node("node", node)).setForce(force).build();
+        RemoveRequest.newBuilder()
+            .setNode(Numbers.node("node", node))
+            .setForce(force)
+            .setRequireFlush(requireFlush)
+            .build();
     RemoveReply reply = node().change(stub -> stub.remove(request));
     warn(reply.getWarningsList());
-    String lost = "; it did not answer before: what it had not sent is only in its file";
+    String lost =
+        "; it did not answer before: what it had not sent is only in its file, so keep that";
     tell(
         reply, "n" + reply.getNode() + " is no longer a member" + (reply.getFlushed() ? "" : lost));
     return ExitCode.OK;

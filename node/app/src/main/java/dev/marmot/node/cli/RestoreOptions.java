@@ -35,7 +35,7 @@ final class RestoreOptions {
   @Option(
       names = "--history",
       paramLabel = "NAME",
-      description = "Cluster history in a store; needed if it has several clusters.")
+      description = "Cluster history in a store; needed if it has unrelated clusters.")
   private @Nullable String history;
 
   @Option(

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Spec;
 /** {@code marmot join} with a token. Confined to the main thread. */
 final class TokenJoin {
   private static final String VARIABLE = "MARMOT_TOKEN";
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
@@ -168,10 +170,10 @@ final class TokenJoin {
     return node;
   }
 
-  /** A script is only warned, as it cannot answer. */
+  /** The data is only set aside, so a script that cannot answer is warned and goes on. */
   private void confirmReplacement(
       Environment environment, Map<String, String> options, Optional<Long> cluster)
-      throws IOException {
+      throws IOException, InterruptedException {
     String data = options.getOrDefault("data-dir", options.get("db-path"));
     if (data == null || !Files.exists(Path.of(data))) {
       return;
@@ -202,7 +204,7 @@ final class TokenJoin {
                         bytes == 0 ? "is empty" : "has only %,d bytes".formatted(bytes)));
     Question question = new Question(environment);
     if (!yes && question.isPossible()) {
-      question.confirm("Replace it?");
+      question.confirmUnlessSilent("Replace it?", PATIENCE);
     }
   }
 }

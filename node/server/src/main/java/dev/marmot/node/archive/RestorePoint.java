@@ -26,18 +26,18 @@ public record RestorePoint(
     return new RestorePoint(Optional.of(name), time, position);
   }
 
-  /** The histories that it can mean. A position says nothing about that. */
+  /** The histories that had begun by then. A position says nothing about that. */
+  List<String> reachable(Holdings holdings) {
+    return holdings.snapshots().stream()
+        .filter(it -> includes(-1, it.time()))
+        .map(StoredFile::history)
+        .distinct()
+        .toList();
+  }
+
+  /** The histories that it can mean, by what their heads say. */
   List<String> histories(Holdings holdings) {
-    return history
-        .map(List::of)
-        .orElseGet(
-            () ->
-                holdings.current(
-                    holdings.snapshots().stream()
-                        .filter(it -> includes(-1, it.time()))
-                        .map(StoredFile::history)
-                        .distinct()
-                        .toList()));
+    return history.map(List::of).orElseGet(() -> holdings.current(reachable(holdings)));
   }
 
   /** The snapshot from which it is reached soonest; empty also if the history is ambiguous. */

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -65,9 +66,36 @@ public final class Retrieval {
 
   /** Looks into the store; progress is told in words. */
   public Retrieval(Archive archive, Consumer<String> progress) throws IOException {
+    this(archive, archive.holdings(), progress);
+  }
+
+  Retrieval(Archive archive, Holdings holdings, Consumer<String> progress) {
     this.archive = archive;
-    this.holdings = archive.holdings();
+    this.holdings = holdings;
     this.progress = progress;
+  }
+
+  /**
+   * The point in the one history that it can mean. Only {@link #restore} does this itself.
+   *
+   * @param beside a path on a volume where histories may be compared
+   * @throws AmbiguousStoreException if the operator has to choose
+   */
+  public RestorePoint choose(RestorePoint point, Path beside) throws IOException {
+    if (point.history().isPresent()) {
+      return point;
+    }
+    Path folder =
+        Stream.iterate(beside.toAbsolutePath().getParent(), Objects::nonNull, Path::getParent)
+            .filter(Files::isWritable)
+            .findFirst()
+            .orElse(Path.of(System.getProperty("java.io.tmpdir")));
+    List<String> histories = new Succession(archive, holdings, progress).candidates(point, folder);
+    if (histories.size() > 1) {
+      throw new AmbiguousStoreException(
+          archive.store(), histories.stream().map(holdings::describe).toList());
+    }
+    return histories.stream().findFirst().map(point::in).orElse(point);
   }
 
   /** Whether the store holds a directory at that point, and not a database. */
@@ -90,7 +118,8 @@ public final class Retrieval {
   }
 
   /** Makes an ordinary database where there is none, or fills an empty directory. */
-  public Restored restore(RestorePoint point, Path target) throws IOException {
+  public Restored restore(RestorePoint wanted, Path target) throws IOException {
+    RestorePoint point = choose(wanted, target);
     return holdsDirectory(point) ? restoreDirectory(point, target) : restoreDatabase(point, target);
   }
 
@@ -154,11 +183,6 @@ public final class Retrieval {
 
   /** The snapshot from which it reaches a point. */
   public StoredFile base(RestorePoint point) throws IOException {
-    List<String> histories = point.histories(holdings);
-    if (histories.size() > 1) {
-      throw new AmbiguousStoreException(
-          archive.store(), histories.stream().map(holdings::describe).toList());
-    }
     String why =
         holdings.snapshots().isEmpty()
             ? "it has no snapshot; check the URL"

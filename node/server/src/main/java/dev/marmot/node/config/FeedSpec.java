@@ -76,7 +76,7 @@ final class FeedSpec {
         spec,
         "restore-history",
         "NAME",
-        "With --restore-from, the history to restore if the store has several clusters.");
+        "With --restore-from, the history to restore if the store has unrelated clusters.");
   }
 
   private static void former(List<Option> spec) {

@@ -134,6 +134,12 @@ public final class ApplicationCommand {
     return builder;
   }
 
+  /** The database or the directory of the application. */
+  Path data() {
+    return Path.of(
+        variables.getOrDefault("MARMOT_DATA_DIR", variables.getOrDefault("MARMOT_DB_PATH", "")));
+  }
+
   /** Turns Marmot's environment into the application's. */
   void prepare(Map<String, String> environment, long term) {
     String locale = environment.remove("MARMOT_LC_ALL"); // what the launcher replaced

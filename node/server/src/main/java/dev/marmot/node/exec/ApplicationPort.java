@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,30 +20,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices another program at the address of {@code --proxy-to}, such as the distribution's own
- * service of the application. Thread-safe.
+ * Notices another program at the address of {@code --proxy-to}. One that has the data open is a
+ * stray copy of the application, such as the distribution's own service. Any other may be a web
+ * server in front of it, which {@link ForeignListener} finds out. Thread-safe.
  */
 public final class ApplicationPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ApplicationPort.class);
   private static final int CONNECT_MILLIS = 200;
-  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration LOOK = Duration.ofSeconds(3);
 
-  /** The last run, or that of another node on this machine, may take so long to let go. */
+  /** For so long a listener counts as {@link Occupant#PASSING}. */
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private final Optional<Address> address;
+  private final Path data;
   private final BooleanSupplier standsBy;
   private final ScheduledExecutorService thread = JobThread.open("exec-port");
   private volatile Optional<String> obstacle = Optional.empty();
+  private volatile boolean suspected;
   private long freeNanos = System.nanoTime() - PATIENCE.toNanos();
+
+  /** Who has the port before a start. */
+  enum Occupant {
+    NONE,
+    /** The last run, or that of another node on this machine, may still be exiting. */
+    PASSING,
+    STRAY_COPY,
+    UNKNOWN
+  }
 
   /** Another member, and its last report. */
   public record Server(String host, Optional<NodeSummary> summary) {}
 
   /**
+   * @param data the database or the directory
    * @param standsBy whether this node is a standby whose application has stopped
    */
-  ApplicationPort(Optional<Address> address, BooleanSupplier standsBy) {
+  ApplicationPort(Optional<Address> address, Path data, BooleanSupplier standsBy) {
+    this.data = data;
     this.standsBy = standsBy;
     this.address = address;
   }
@@ -65,17 +80,25 @@ public final class ApplicationPort implements AutoCloseable {
   }
 
   Optional<String> warning() {
+    if (obstacle.isEmpty() && suspected) {
+      return Optional.of(
+          "%s, where the application of another server listens itself; if it is a copy of the application, stop and disable it"
+              .formatted(listener()));
+    }
     return obstacle.map(
         why ->
             why
-                + ", so this node cannot run the application; stop and disable that program, and start it from --exec if it is the application's web server; or change --proxy-to");
+                + ", so this node cannot run the application; stop and disable that program, or change --proxy-to");
+  }
+
+  String listener() {
+    return "another program listens at " + address.orElseThrow();
   }
 
   /** Looks before a start, when any listener is a foreign one. */
-  synchronized boolean isFree() {
-    boolean taken = address.filter(ApplicationPort::accepts).isPresent();
-    found(taken);
-    return !taken;
+  synchronized Occupant occupant() {
+    suspected = false;
+    return examine(address.filter(ApplicationPort::accepts).isPresent());
   }
 
   /** Leaves alone what may be the application of another node. */
@@ -84,21 +107,39 @@ public final class ApplicationPort implements AutoCloseable {
       boolean taken = others.stream().noneMatch(server -> mayUse(server, own)) && accepts(own);
       synchronized (this) {
         if (standsBy.getAsBoolean()) {
-          found(taken);
+          suspected =
+              examine(taken) == Occupant.UNKNOWN
+                  && others.stream()
+                      .flatMap(server -> server.summary().stream())
+                      .anyMatch(
+                          it ->
+                              it.getApplication().equals(Supervisor.State.HEALTHY.name())
+                                  && !it.getBehindWebServer());
         }
       }
     }
   }
 
-  /** Records whether a foreign program has the port now. */
-  synchronized void found(boolean taken) {
+  /** A run has ended, and its port may stay open for a moment. */
+  synchronized void released() {
+    freeNanos = System.nanoTime();
+    obstacle = Optional.empty();
+  }
+
+  private Occupant examine(boolean taken) {
     if (!taken) {
-      freeNanos = System.nanoTime();
+      released();
+      return Occupant.NONE;
+    } else if (System.nanoTime() - freeNanos < PATIENCE.toNanos()) {
+      return Occupant.PASSING;
+    } else if (!Listeners.writes(address.orElseThrow().port(), data)) {
       obstacle = Optional.empty();
-    } else if (obstacle.isEmpty() && System.nanoTime() - freeNanos >= PATIENCE.toNanos()) {
-      obstacle = Optional.of("another program listens at " + address.orElseThrow());
+      return Occupant.UNKNOWN;
+    } else if (obstacle.isEmpty()) {
+      obstacle = Optional.of(listener() + " and has the data open");
       warning().ifPresent(log::warn);
     }
+    return Occupant.STRAY_COPY;
   }
 
   @Override

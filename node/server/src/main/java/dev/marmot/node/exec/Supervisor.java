@@ -63,6 +63,11 @@ public final class Supervisor implements AutoCloseable {
   private volatile String stopSignal = "TERM";
   private volatile Runnable onFirstRun = () -> {};
   private final AtomicLong failures = new AtomicLong();
+  private volatile boolean behindWebServer;
+
+  /** Whether the last run ended before the program at its port proved to be a web server. */
+  private volatile boolean displaced;
+
   private volatile boolean closed;
   private volatile boolean ended;
 
@@ -73,6 +78,7 @@ public final class Supervisor implements AutoCloseable {
 
   private @Nullable CompletableFuture<Void> steppingDown;
   private Optional<HealthCheck> health = Optional.empty();
+  private Optional<ForeignListener> unproven = Optional.empty();
   private long nextStart = System.nanoTime();
   private long warnUntil;
   private long stoppedNanos;
@@ -102,7 +108,9 @@ public final class Supervisor implements AutoCloseable {
     this.upstream = upstream;
     this.port =
         new ApplicationPort(
-            upstream.address(), () -> run == null && access.view().role() == WriterRole.STANDBY);
+            upstream.address(),
+            command.data(),
+            () -> run == null && access.view().role() == WriterRole.STANDBY);
     this.meters = meters;
     this.command = command;
     this.access = access;
@@ -128,6 +136,22 @@ public final class Supervisor implements AutoCloseable {
 
   public ApplicationPort port() {
     return port;
+  }
+
+  /**
+   * Whether the program at {@code --proxy-to} is a web server that passes requests on to this run.
+   */
+  public boolean isBehindWebServer() {
+    return behindWebServer;
+  }
+
+  /** Why a node that should serve cannot. */
+  public Optional<String> obstacle() {
+    return access.view().role() == WriterRole.STANDBY
+        ? Optional.empty()
+        : port.obstacle()
+            .or(() -> displaced ? Optional.of(port.listener()) : Optional.empty())
+            .map(why -> "the application cannot run: " + why);
   }
 
   /** For how long its present run has been healthy. */
@@ -285,10 +309,11 @@ public final class Supervisor implements AutoCloseable {
     if (current != null) {
       watch(current);
     } else if (!awaitsStepDown() && mayStart(view)) {
-      if (port.isFree()) {
-        launch(view.term());
-      } else {
-        port.obstacle().ifPresent(this::leavePort);
+      switch (port.occupant()) {
+        case NONE -> launch(view.term(), Optional.empty());
+        case UNKNOWN -> launch(view.term(), upstream.address().map(ForeignListener::new));
+        case STRAY_COPY -> port.obstacle().ifPresent(this::leavePort);
+        case PASSING -> {}
       }
     }
     if (System.nanoTime() - stoppedNanos > BAD_STOP_SHOWN.toNanos()) {
@@ -306,7 +331,7 @@ public final class Supervisor implements AutoCloseable {
     }
     ApplicationRun current = run;
     if (current != null) {
-      upstream.become(Upstream.State.STOPPING);
+      upstream.become(unproven.isEmpty() ? Upstream.State.STOPPING : Upstream.State.CLOSED);
       CompletableFuture<?> drained = upstream.drain();
       current.waitWhile(() -> !drained.isDone(), System.nanoTime() + command.grace(true).toNanos());
       stop("maintenance", true);
@@ -348,14 +373,14 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
-  private void launch(long term) throws InterruptedException {
+  private void launch(long term, Optional<ForeignListener> listener) throws InterruptedException {
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
       state = State.STARTING;
-      upstream.become(Upstream.State.OPEN);
-      health = command.health().map(config -> new HealthCheck(config, upstream));
-      health.ifPresent(HealthCheck::start);
+      health = Optional.empty();
+      unproven = listener;
+      listener.ifPresentOrElse(it -> it.watch(started::pids, changes::release), () -> open(false));
       meters.running(true);
       log.atInfo()
           .addKeyValue("pid", started.pid())
@@ -366,7 +391,43 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
+  /** From now on the address of {@code --proxy-to} leads to this run. */
+  private void open(boolean throughWebServer) {
+    unproven = Optional.empty();
+    displaced = false;
+    behindWebServer = throughWebServer;
+    upstream.become(Upstream.State.OPEN);
+    health = command.health().map(config -> new HealthCheck(config, upstream));
+    health.ifPresent(HealthCheck::start);
+  }
+
+  private void awaitVerdict(ApplicationRun current, ForeignListener.Verdict verdict)
+      throws InterruptedException {
+    if (verdict == ForeignListener.Verdict.STRAY_COPY || !current.isIntact()) {
+      boolean exited = !current.isIntact();
+      if (end(current, "TERM", false) == Ending.LEASE_EXPIRED) {
+        logExpiry();
+        return;
+      }
+      displaced = true;
+      failed(
+          (exited ? "exited with code " + current.exitCode() : "was stopped")
+              + " while "
+              + port.listener(),
+          "if that is a copy of the application, stop and disable it; otherwise see the application's output");
+      return;
+    }
+    current.renewDeadline();
+    if (verdict != ForeignListener.Verdict.UNDECIDED) {
+      open(verdict == ForeignListener.Verdict.WEB_SERVER);
+    }
+  }
+
   private void watch(ApplicationRun current) throws InterruptedException {
+    if (unproven.isPresent()) {
+      awaitVerdict(current, unproven.get().verdict());
+      return;
+    }
     Optional<String> hang = health.flatMap(HealthCheck::failure);
     if (hang.isPresent()) {
       stop("health check failed", false);
@@ -446,10 +507,13 @@ public final class Supervisor implements AutoCloseable {
   private Ending end(ApplicationRun current, String signal, boolean patient)
       throws InterruptedException {
     health.ifPresent(HealthCheck::close);
-    upstream.become(patient ? Upstream.State.STOPPING : Upstream.State.CLOSED);
+    unproven.ifPresent(ForeignListener::close);
+    upstream.become(
+        patient && unproven.isEmpty() ? Upstream.State.STOPPING : Upstream.State.CLOSED);
     Ending ending = current.stop(signal, command.grace(patient));
     upstream.become(Upstream.State.CLOSED);
-    port.found(false);
+    port.released();
+    behindWebServer = false;
     stoppedNanos = System.nanoTime();
     stopWarnings =
         current.stopFailure().stream()
@@ -487,7 +551,7 @@ public final class Supervisor implements AutoCloseable {
     failures.incrementAndGet();
     nextStart = System.nanoTime() + delay.toNanos();
     warnUntil = System.nanoTime() + policy.absence().toNanos();
-    if ((policy.shouldStepDown() || onTrial.getAsBoolean())
+    if ((policy.shouldStepDown() || displaced || onTrial.getAsBoolean())
         && access.view().role() == WriterRole.PRIMARY) {
       steppingDown =
           access.stepDown("the application keeps failing", policy.absence()).toCompletableFuture();

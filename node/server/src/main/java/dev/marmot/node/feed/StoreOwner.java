@@ -27,6 +27,7 @@ final class StoreOwner {
   private final Archive archive;
   private final SinkBook book;
   private volatile List<String> others = List.of();
+  private volatile Optional<String> headFailure = Optional.empty();
   private volatile long snapshotMillis;
   private Optional<StoreHead> head = Optional.empty();
   private Instant lookAt = Instant.MIN;
@@ -50,12 +51,25 @@ final class StoreOwner {
     if (position != last.position()
         || Duration.between(last.time(), Instant.now()).abs().dividedBy(config.shipEvery())
             >= IDLE_INTERVALS) {
-      head = Optional.of(archive.putHead(history, last.at(position)));
+      rewrite(history, last.at(position));
     }
     if (Instant.now().isAfter(lookAt)) {
       // Most mistakes are made when a cluster is set up, and a listing can be long.
       lookEvery = Collections.min(List.of(lookEvery.multipliedBy(2), config.every()));
       var unused = look();
+    }
+  }
+
+  /** Credentials that can only add files are enough for backups. */
+  private void rewrite(String history, StoreHead next) {
+    try {
+      head = Optional.of(archive.putHead(history, next));
+      headFailure = Optional.empty();
+    } catch (IOException e) {
+      headFailure =
+          Optional.of(
+              "%s; unless it can overwrite %s/head.json, a restore cannot notice a truncated listing or tell this cluster from a drill"
+                  .formatted(e.getMessage(), history));
     }
   }
 
@@ -101,10 +115,12 @@ final class StoreOwner {
   }
 
   Stream<String> warnings() {
-    return others.stream()
-        .map(
-            "the snapshot store also has the history %s of another cluster, so a new cluster has to name the one to restore; give each cluster its own store, and delete that folder when it is not needed"
-                ::formatted);
+    return Stream.concat(
+        headFailure.stream(),
+        others.stream()
+            .map(
+                "the snapshot store also has the history %s of another cluster, so a restore may have to name the one to restore; give each cluster its own store, and delete that folder when it is not needed"
+                    ::formatted));
   }
 
   /** Of this cluster's newest snapshot at the last look; 0 for none. */

@@ -105,14 +105,15 @@ record RestoreSource(RestoreParts node, RestoreRequest request, Path scratch, Lo
       warnings.add(
           "the store lacks the newest changes; check the time above, and `marmot feed status`");
     }
+    Path file = scratch.resolve("downloaded.db");
     Retrieval retrieval = new Retrieval(withKey(store), task::step);
-    RestorePoint own = retrieval.preferring(node.history().get(), point);
+    RestorePoint own = retrieval.choose(retrieval.preferring(node.history().get(), point), file);
     if (retrieval.holdsDirectory(own) != node.config().replicatesDirectory()) {
       throw invalid(
           "the store's cluster ran with --"
               + Identities.mode(!node.config().replicatesDirectory()));
     }
-    Path file = scratch.resolve("downloaded.db");
+
     Retrieval.Restored done = retrieval.download(own, file);
     Restorable.Staged staged = node.data().stage(file, paths(), scratch);
     warnings.addAll(staged.warnings());

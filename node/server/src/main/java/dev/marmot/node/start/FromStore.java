@@ -38,7 +38,7 @@ public record FromStore(NodeConfig config, Consumer<String> progress) {
             : !Files.exists(config.database()))
         && !NodeDirectory.hasIdentity(config.raft().directory())) {
       Retrieval retrieval = new Retrieval(archive.get(), progress);
-      RestorePoint point = point(config.options());
+      RestorePoint point = retrieval.choose(point(config.options()), config.raft().directory());
       if (retrieval.holdsDirectory(point) != config.replicatesDirectory()) {
         throw new IOException(
             "cannot restore from %s: its cluster ran with --%s; give this node that option too"

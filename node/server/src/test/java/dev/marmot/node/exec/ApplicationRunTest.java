@@ -109,6 +109,7 @@ class ApplicationRunTest {
   }
 
   @Test
+  @Tag("ci")
   void pause_holdsEveryWriterAndIsHiddenFromParents() throws Exception {
     // With job control, the shell goes on as soon as it sees that its child has stopped.
     ApplicationRun run =

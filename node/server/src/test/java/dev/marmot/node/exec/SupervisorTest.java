@@ -33,12 +33,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Real processes under a lease that the test controls. */
+@Tag("ci")
 class SupervisorTest {
   /** Ignores SIGTERM, and has one child in its group and one in another session. */
   private static final String STUBBORN =
@@ -339,23 +341,6 @@ class SupervisorTest {
     }
   }
 
-  @Test
-  void earlierListener_keepsTheApplicationAndTheProxyWaiting() throws IOException {
-    try (ServerSocket foreign = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      upstream = new Upstream(Optional.of(new Address("127.0.0.1", foreign.getLocalPort())));
-      supervise(POLITE);
-      access.become(WriterRole.PRIMARY, 1, true);
-
-      until(() -> !access.stepDowns.isEmpty());
-      assertThat(supervisor.warnings()).singleElement().asString().contains("another program");
-      assertThat(upstream.state()).isEqualTo(Upstream.State.CLOSED);
-      assertThat(lines("starts")).isEmpty();
-    }
-
-    until(() -> upstream.state() == Upstream.State.OPEN);
-    assertThat(supervisor.warnings()).isEmpty();
-  }
-
   @ParameterizedTest
   @CsvSource({
     "127.0.0.1, 127.0.0.1:PORT, false",
@@ -373,10 +358,11 @@ class SupervisorTest {
               .setProxy(ProxySummary.getDefaultInstance())
               .setApplicationAddress(theirs.replace("PORT", Integer.toString(own.port())))
               .build();
-      try (ApplicationPort port = new ApplicationPort(Optional.of(own), () -> true)) {
+      try (ApplicationPort port = new ApplicationPort(Optional.of(own), folder, () -> true)) {
         port.look(own, List.of(new ApplicationPort.Server(host, Optional.of(other))));
 
-        assertThat(port.obstacle().isPresent()).isEqualTo(reported);
+        assertThat(port.warning().isPresent()).isEqualTo(reported);
+        assertThat(port.obstacle()).as("it may be a web server").isEmpty();
       }
     }
   }
@@ -457,6 +443,6 @@ class SupervisorTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofSeconds(30)).until(condition);
+    await().pollInterval(Duration.ofMillis(10)).atMost(Duration.ofMinutes(1)).until(condition);
   }
 }

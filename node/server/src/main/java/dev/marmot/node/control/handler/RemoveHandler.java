@@ -78,7 +78,7 @@ final class RemoveHandler {
     CompletionStage<Boolean> out =
         isMember
             ? raft.checkRemoval(new NodeId(node), force)
-                .thenCompose(possible -> flushThenRemove(new NodeId(node), force))
+                .thenCompose(possible -> flushThenRemove(new NodeId(node), request))
             : CompletableFuture.completedFuture(false);
     return ClusterFaults.told(
         out.thenCompose(
@@ -103,8 +103,11 @@ final class RemoveHandler {
             cause));
   }
 
-  private CompletionStage<Boolean> flushThenRemove(NodeId node, boolean force) {
+  private CompletionStage<Boolean> flushThenRemove(NodeId node, RemoveRequest request) {
+    boolean force = request.getForce();
     return flush(node, force)
+        .thenApply(position -> true)
+        .exceptionally(failure -> giveUp(node, failure, request.getRequireFlush()))
         .thenCompose(
             flushed ->
                 (force ? CompletableFuture.completedFuture(-1L) : caughtUp(node))
@@ -112,41 +115,36 @@ final class RemoveHandler {
                     .thenApply(done -> flushed));
   }
 
-  /** Completes with whether the node has sent everything. Only one that is down need not. */
-  private CompletionStage<Boolean> flush(NodeId node, boolean force) {
-    return PeerCalls.flush(raft, node, List.of(self), FLUSH)
-        .thenApply(position -> true)
-        .exceptionallyCompose(
+  /** Completes when the node has sent everything. One that is up gets time for its backlog. */
+  private CompletionStage<Long> flush(NodeId node, boolean force) {
+    CompletableFuture<Long> first = PeerCalls.flush(raft, node, List.of(self), FLUSH);
+    return force
+        ? first
+        : first.exceptionallyCompose(
             failure ->
-                force
-                    ? giveUp(node, failure)
-                    : isUp(node)
-                        .thenCompose(up -> up ? awaitBacklog(node) : giveUp(node, failure)));
+                isUp(node)
+                    .thenCompose(
+                        up -> up ? PeerCalls.flush(raft, node, List.of(self), BACKLOG) : first));
   }
 
   private CompletionStage<Boolean> isUp(NodeId node) {
     return PeerCalls.await(raft, node, 0, PROBE).handle((position, failure) -> failure == null);
   }
 
-  private static CompletionStage<Boolean> giveUp(NodeId node, Throwable failure) {
+  private static boolean giveUp(NodeId node, Throwable failure, boolean required) {
+    String reason = Failures.root(failure).getMessage();
+    if (required) {
+      throw new ChangeException(
+          ChangeException.Outcome.NOT_NOW,
+          "cannot remove %s: it has not sent all its commits and conflicts (%s); see `marmot status` and try again, or leave out --require-flush and keep its file"
+              .formatted(node, reason),
+          failure);
+    }
     log.atWarn()
         .addKeyValue("node", node)
-        .addKeyValue("reason", Failures.root(failure).getMessage())
-        .log("what it had not sent is lost");
-    return CompletableFuture.completedFuture(false);
-  }
-
-  private CompletionStage<Boolean> awaitBacklog(NodeId node) {
-    return PeerCalls.flush(raft, node, List.of(self), BACKLOG)
-        .thenApply(position -> true)
-        .exceptionally(
-            failure -> {
-              throw new ChangeException(
-                  ChangeException.Outcome.NOT_NOW,
-                  "cannot remove %s: it is running, but has not sent all its commits and conflicts (%s); see `marmot status` and try again, or accept the loss with --force"
-                      .formatted(node, Failures.root(failure).getMessage()),
-                  failure);
-            });
+        .addKeyValue("reason", reason)
+        .log("what it had not sent is only in its file");
+    return false;
   }
 
   /** The rows that this node's file lacks may be nowhere else than on the node that goes. */

@@ -189,13 +189,18 @@ class ShardsHandlerTest {
   }
 
   @Test
-  void remove_ofARunningNodeThatCannotSend_isRefused_unlessForced() {
+  void remove_ofARunningNodeThatCannotSend_saysSo_orIsRefusedOnRequest() {
     raft.flushTakes = Duration.ofDays(1);
 
-    assertThat(kind(remove(3, false))).isEqualTo(Kind.UNAVAILABLE);
+    assertThat(
+            kind(
+                removal.remove(
+                    RemoveRequest.newBuilder().setNode(3).setRequireFlush(true).build())))
+        .isEqualTo(Kind.UNAVAILABLE);
     assertThat(raft.done).doesNotContain("remove n3", "end 3");
 
-    assertThat(done(remove(3, true)).getFlushed()).isFalse();
+    assertThat(done(remove(3, false)).getFlushed()).isFalse();
+    assertThat(raft.done).endsWith("remove n3", "end 3");
   }
 
   @Test
