@@ -38,6 +38,7 @@ GOOSE = "github.com/pressly/goose/v3/cmd/goose@v3.30.2"
 POCKETBASE = "github.com/pocketbase/pocketbase/examples/base@v0.36.8"
 
 # conda-forge
+ACTIONLINT = "actionlint=1.7.12"
 GITEA = "gitea=1.25.5"
 NTFY = "ntfy=2.21.0"
 HELM = "kubernetes-helm=4.2.0"

@@ -1,6 +1,7 @@
 """Finds or installs the packages that a check needs."""
 import functools
 import os
+import shutil
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -52,7 +53,15 @@ class Java25:
         return conda_program(self.name, "lib/jvm/bin/java")
 
 
-Package = Debian | Pip | Java25
+@dataclass(frozen=True)
+class Conda:
+    """A program of conda-forge, which is put on the check's PATH unless it is there already."""
+
+    command: str
+    name: str
+
+
+Package = Debian | Pip | Java25 | Conda
 
 
 def install(packages: Sequence[Package]) -> dict[str, str]:
@@ -65,6 +74,8 @@ def install(packages: Sequence[Package]) -> dict[str, str]:
             installed(*package.pins)
         elif isinstance(package, Java25):
             environment["JAVA_25"] = package.java()
+        elif isinstance(package, Conda) and not shutil.which(package.command):
+            environment["PATH"] += os.pathsep + os.path.dirname(conda_program(package.name, f"bin/{package.command}"))
     return environment
 
 

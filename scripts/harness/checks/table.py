@@ -4,7 +4,7 @@ A row lists the packages that the check always needs. An application or tool tha
 by the check itself. Both take their versions from pins.py.
 """
 from .. import pins
-from .packages import Debian, Java25, Pip, program
+from .packages import Conda, Debian, Java25, Pip, program
 from .runner import CAMPAIGNS, CI, EXTENDED, LINT, SKIP_CODE, Check, Run
 
 BUILD = [program("javac", "openjdk-17-jdk-headless"), program("mvn", "maven")]
@@ -24,7 +24,7 @@ SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
 MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
              "WholeTransactionsTest,ConstraintRacesTest")
-NEEDS_HISTORY = ("git cat-file -e '0d202c14^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
+NEEDS_HISTORY = ("git cat-file -e 'fba1ef9d^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
 PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
 
@@ -49,6 +49,9 @@ CHECKS = (
     Check("java", "the formatter, Checkstyle, Error Prone and NullAway",
           "scripts/harness/checks/lint-java.sh", BUILD,
           [Run(LINT, 240)]),
+    Check("workflow", "actionlint on the workflow that runs these checks",
+          "actionlint .github/workflows/*.yml", [program("shellcheck"), Conda("actionlint", pins.ACTIONLINT)],
+          [Run(LINT, 5)]),
     Check("alerts", "the syntax of the alert rules",
           "promtool check rules docs/operations/marmot-alerts.yml", [PROMTOOL],
           [Run(LINT, 5)]),
@@ -56,9 +59,12 @@ CHECKS = (
     Check("harness", "the unit tests of these checks and of their oracles",
           "python3 -B -m unittest discover --start-directory scripts", CLUSTER,
           [Run(CI, 20)]),
-    Check("verify", "mvn -B verify: unit tests, simulations and a few real clusters",
-          "mvn -B verify", [*CLUSTER, program("sqlcipher")],
-          [Run(CI, 420)]),
+    Check("verify", "the README's command: unit tests, the simulator and a real cluster",
+          "mvn -B verify", BUILD,
+          [Run(CI, 300)]),
+    Check("tests", 'the Java tests with the tag "ci", which take longer or need other programs',
+          "mvn -B verify -Pci", [*CLUSTER, program("sqlcipher")],
+          [Run(CI, 540)]),
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", CLUSTER,
           [Run(EXTENDED, 420)]),
@@ -81,9 +87,11 @@ CHECKS = (
            Run(CAMPAIGNS, 660, "--pairs --minutes 10")]),
     Check("torture", "the guarantees, on real processes under load and faults",
           "scripts/torture", [*CLUSTER, IP],
-          # Twelve programs share the processors, so the time of a recovery measures the machine. Campaigns judge it.
-          [Run(CI, 55, "--short --minutes 0.2 --seed 3 --rate 10 --recovery 120"),
-           Run(CI, 50, "--mixed --short --minutes 0 --seed 1 --recovery 120"),
+          [Run(CI, 55, "--short --minutes 0.2 --seed 3 --rate 10"),
+           Run(CI, 50, "--mixed --short --minutes 0 --seed 1"),
+           Run(EXTENDED, 300, "--faults power --minutes 0"),
+           Run(CAMPAIGNS, 2100, "--minutes 30"),
+           Run(CAMPAIGNS, 900, "--faults power,processes,operations,network --minutes 10"),
            Run(CAMPAIGNS, 660, "--mixed --postgres --minutes 10"),
            Run(CAMPAIGNS, 600, f"--short --minutes 0 --seed 1 --plant {PLANTED_BUGS}"),
            Run(CAMPAIGNS, 330, "--writers primary --minutes 4"),
@@ -93,7 +101,7 @@ CHECKS = (
           [Run(CI, 45, "--app huey --failovers 4"), Run(CAMPAIGNS, 3600, "--failovers 30")]),
     Check("directory-failover", "the same for applications whose whole directory replicates",
           harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, IP, *MEDIAWIKI, *DOKUWIKI],
-          [Run(CAMPAIGNS, 3000, "--failovers 24")]),
+          [Run(CI, 45, "--app trac --failovers 2"), Run(CAMPAIGNS, 3000, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
           [Run(CI, 80, "membership restarts backups --seed 1"), Run(CAMPAIGNS, 900)]),
@@ -121,15 +129,16 @@ CHECKS = (
           [Run(CI, 60, "parents"), Run(CAMPAIGNS, 900),
            Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 3000, "restarts")]),
     Check("migrations", "real migration tools on a cluster whose applications write",
-          harness("migrating.main"), [*CLUSTER, *TOOLCHAINS],
-          [Run(EXTENDED, 60, "django --way alone --way one --way rolling")]),
+          harness("migrating.main"), [*CLUSTER, *TOOLCHAINS, *RAILS],
+          [Run(EXTENDED, 60, "django --way alone --way rolling"), Run(EXTENDED, 180, "--way one"),
+           Run(CAMPAIGNS, 900), Run(CAMPAIGNS, 1800, "--history"), Run(CAMPAIGNS, 300, "--kill 20")]),
     Check("keys", "three writers keep their keys, in applications, outages and migrations",
           harness("keys.main"), [*CLUSTER, *TOOLCHAINS, *RAILS, SQLITE_HEADERS],
           [Run(EXTENDED, 45, "bootstrap overrun"), Run(CAMPAIGNS, 900)]),
     Check("upgrade", "upgrades from the earlier releases, which it builds from the Git history",
           NEEDS_HISTORY + harness("upgrading.main"), [*CLUSTER, program("zstd")],
-          [Run(CI, 150, "0d202c14 all directory"), Run(EXTENDED, 210, "0d202c14 primary long-names"),
-           Run(EXTENDED, 150, "1ab7b357"), Run(EXTENDED, 240, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
+          [Run(CI, 210, "fba1ef9d"), Run(EXTENDED, 240, "0d202c14"), Run(CAMPAIGNS, 150, "1ab7b357"),
+           Run(CAMPAIGNS, 150, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("setup", "init and join from the manual, as an ordinary user of the archive on four servers",
           harness("setting_up"), [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3")],
           [Run(EXTENDED, 120, "database directory"), Run(EXTENDED, 240, "database-witness directory-witness")]),
@@ -187,13 +196,16 @@ CHECKS = (
     Check("applications", "unmodified applications on a cluster and on a plain file",
           harness("compatibility.main"), [*CLUSTER, *TOOLCHAINS],
           [Run(CAMPAIGNS, 1800)]),
-
-    Check("embedding", "nodes inside an application that has its own libraries; part of packages",
-          "scripts/harness/packaging/embedding.sh", BUILD),
+    Check("embedding", "nodes inside an application that has its own libraries; also part of packages",
+          "scripts/harness/packaging/embedding.sh", BUILD,
+          [Run(CAMPAIGNS, 180)]),
     Check("properties", "random schemas and statements, for longer than in verify",
-          harness("random_runs", "properties"), BUILD),
+          harness("random_runs", "properties"), BUILD,
+          [Run(CAMPAIGNS, 660, "--minutes 10")]),
     Check("starts", "new clusters lose power during their first elections",
-          harness("guarantees.starts"), CLUSTER),
+          harness("guarantees.starts"), CLUSTER,
+          [Run(CAMPAIGNS, 600)]),
     Check("trigger-cost", "measures what Marmot's triggers cost an application",
-          harness("measuring.hooks"), [*CLUSTER, SQLITE_HEADERS]),
+          harness("measuring.hooks"), [*CLUSTER, SQLITE_HEADERS],
+          [Run(CAMPAIGNS, 300)]),
 )

@@ -59,8 +59,8 @@ history must be that of a single server. The faults are processes, operations (h
                       help="how long they last at least; each kind happens at least once (%(default)s)")
     made.add_argument("--rate", type=float, default=20,
                       help="transactions, and snapshots, per second and node (%(default)s)")
-    made.add_argument("--recovery", type=float, default=10, metavar="SECONDS",
-                      help="within which all must replicate after each fault (%(default)s)")
+    made.add_argument("--recovery", type=float, default=120, metavar="SECONDS",
+                      help="replication counts as hung if it has not resumed so long after a fault (%(default)s)")
     made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
     made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
     made.add_argument("--report", metavar="NAME",

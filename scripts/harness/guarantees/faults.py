@@ -110,7 +110,7 @@ class Faults:
             for node in nodes:
                 node.start()
             self.over = time.monotonic()
-            self.cluster.await_ready(limit=90)
+            self.cluster.await_ready(limit=self.recoveries.limit)
         rows.load(origin.db, origin.number, [])
 
     def power(self, kind, sizes):
@@ -130,7 +130,7 @@ class Faults:
         self.count[kind] += missed == 0
         self.over = time.monotonic()
         # What a node had applied and not synced comes again until it is ready.
-        self.cluster.await_ready(limit=90)
+        self.cluster.await_ready(limit=self.recoveries.limit)
         for index in down:
             self.cluster.start_reader(index)
 

@@ -1,4 +1,4 @@
-"""The judge finds what it must find: hand-made histories, each with one anomaly, and one without."""
+"""The judge finds what it must find: constructed histories, each with one anomaly, and one without."""
 import unittest
 
 from . import fates, judge, oracle

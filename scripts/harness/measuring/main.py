@@ -5,13 +5,13 @@ import sys
 
 from .. import command
 from . import (answers, busy, directory, disk, distance, durable, feed, join, large, manual, merging, modes, pause,
-               pure, restore, scale, schema, search, speed, sweeps, tables, unchanged)
+               pure, recovery, restore, scale, schema, search, speed, sweeps, tables, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
                 "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory,
-                "manual": manual}
+                "recovery": recovery, "manual": manual}
 
 
 def measurement(name):
@@ -43,6 +43,7 @@ Measures clusters on this machine and prints the figures with their targets.
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
   pause  the leader of a log is killed, hangs, loses its network, or its power: how long replication stands still
          (Linux; as root, since it makes a network of its own)
+  recovery how long replication takes to resume after kills and pauses, with half of the CPU idle (Linux)
   schema a table of a million rows is changed on one node: how long do applications of the others wait
   merging inserts, updates and latency of a new cluster, as ratios to the build of --against
   unchanged what `--replicate-schema on` costs while nobody migrates
@@ -82,6 +83,8 @@ Exit code 0: measured, whether or not the targets are met.""")
                            " (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
+    made.add_argument("--rate", type=float, default=1,
+                      help="recovery: transactions per second and node (%(default)s)")
     made.add_argument("--turns", type=int, default=60, help="unchanged: of each cluster (%(default)s)")
     made.add_argument("--tables", type=int, default=1000, help="tables: how many (%(default)s)")
     made.add_argument("--documents", type=int, default=1_000_000, help="search: how many (%(default)s)")

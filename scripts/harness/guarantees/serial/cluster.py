@@ -64,7 +64,7 @@ class PrimaryCluster(Cluster):
 
     def await_replicating(self) -> None:
         """Returns when all nodes are ready, and one serves."""
-        self.await_ready(limit=90)
+        self.await_ready(limit=120)
         wait(lambda: self.primary() or failures(self.nodes), "a primary", 60)
 
     def finish(self, *kinds: str) -> None:

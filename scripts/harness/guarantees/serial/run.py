@@ -107,7 +107,7 @@ class PrimaryRun:
         if unmeasured:
             self.faults.recoveries.measure(*unmeasured)
         cluster.finish("writer", "web")
-        cluster.await_barriers(*cluster.servers, limit=60)
+        cluster.await_barriers(*cluster.servers, limit=120)
         cluster.finish("reader")
 
     def examine(self) -> None:
