@@ -4,6 +4,7 @@ import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotLinkException;
 import java.time.Duration;
@@ -44,7 +45,15 @@ final class PathReader {
     this.manifest = parts.manifest();
     this.comparison = new BlockComparison(parts);
     this.growing = new GrowingFiles(parts, comparison);
-    this.onTmpfs = Files.getFileStore(tree.root()).type().equals("tmpfs");
+    this.onTmpfs = mayBeTmpfs(tree.root());
+  }
+
+  private static boolean mayBeTmpfs(Path root) {
+    try {
+      return Files.getFileStore(root).type().equals("tmpfs");
+    } catch (IOException e) { // in a chroot, the table of mounts lacks the top one
+      return true;
+    }
   }
 
   /** The files that the application can write through mmap. */

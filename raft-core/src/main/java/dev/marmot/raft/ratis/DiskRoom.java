@@ -3,8 +3,8 @@ package dev.marmot.raft.ratis;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
@@ -23,7 +23,6 @@ final class DiskRoom {
 
   private final Path directory;
   private volatile @Nullable String shortage;
-  private @Nullable FileStore disk;
 
   DiskRoom(Path directory) {
     this.directory = directory;
@@ -41,11 +40,12 @@ final class DiskRoom {
 
   /** Looks at the disk again. */
   void look() throws IOException {
-    if (disk == null) {
-      disk = Files.getFileStore(directory); // reads the table of all mounts
+    long total = directory.toFile().getTotalSpace(); // a FileStore cannot be had in a chroot
+    if (total == 0 && !Files.isDirectory(directory)) {
+      throw new NoSuchFileException(directory.toString());
     }
-    long reserve = reserve(disk.getTotalSpace());
-    long free = disk.getUsableSpace();
+    long reserve = reserve(total);
+    long free = directory.toFile().getUsableSpace();
     if (shortage == null && free < reserve) {
       shortage =
           "the disk of the raft logs is full: %d KiB are free, %d KiB are kept as a reserve; %s"

@@ -25,7 +25,7 @@ record Verdict(Mix mix, RunLog log, Optional<String> failure) {
   static Verdict of(Mix mix, Consumer<String> trace) {
     try {
       Path directory =
-          Files.isWritable(MEMORY) && Files.getFileStore(MEMORY).getUsableSpace() > 2L << 30
+          Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() > 2L << 30
               ? Files.createTempDirectory(MEMORY, "marmot")
               : Files.createTempDirectory("marmot");
       try {
