@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Marmot's tables as ORMs need them, in new files and in those of 3d83bddd. */
+@Tag("ci")
 class OlderTextsTest {
   private static final String TABLE =
       "CREATE TABLE t(a, b, c, e, PRIMARY KEY(a,b,c)) WITHOUT ROWID; CREATE UNIQUE INDEX i ON t(e);";

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An FTS5 index that Marmot's SQLite and an older one write in turn. */
+@Tag("ci")
 final class DeleteFlagsTest {
   private static final String CHECK = "INSERT INTO ft(ft, rank) VALUES('integrity-check', 1)";
 
@@ -81,7 +82,6 @@ final class DeleteFlagsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"prefix='1 2'", "detail=column", "detail=none", "D = 'No'"})
-  @Tag("ci")
   void randomWrites_smallPages_indexStaysSound(String options) throws SQLException {
     try (Pair pair = withTriggers(options, "'pgsz', 64")) {
       writeAtRandom(pair);

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Marmot's SQLite computes no index entry that the application's might not find. */
+@Tag("ci")
 class VersionDependentTablesTest {
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ofMillis(10)));
@@ -83,7 +84,6 @@ class VersionDependentTablesTest {
   }
 
   @Test
-  @Tag("ci")
   void indexOfAnotherNode_isNotCreated_andNamed() {
     Path first = file("first.db", TABLE);
     Path second = file("second.db", TABLE);
