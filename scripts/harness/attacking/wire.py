@@ -5,6 +5,7 @@ import os
 from . import CLOSED
 
 GREETING = b"marmot 1\r\n\r\n"
+FORMAT = 6
 
 
 def varint(number):
@@ -55,13 +56,13 @@ def _read(connection, size):
 
 def call(connection, hello, secret, method, body):
     """Greets, proves the secret, and makes one call whatever it was told before; all answers as text."""
-    hello, told = message({**hello, 4: os.urandom(32)}), b""
+    hello, told = message({**hello, 4: os.urandom(32), 5: FORMAT}), b""
     with connection:
         try:
             connection.sendall(GREETING + framed(hello))
             _read(connection, len(GREETING))
             told = _reply(connection)
-            proof = hmac.digest(secret.encode(), b"marmot CALLER 32 " + told[-32:] + hello, "sha256")
+            proof = hmac.digest(secret.encode(), b"marmot CALLER 32 " + told[2:34] + hello, "sha256")
             connection.sendall(framed(message({3: proof})) + framed(message({1: 1, 2: method, 3: body})))
             told += _reply(connection)
             return "answered: " + _reply(connection).decode("latin-1")
