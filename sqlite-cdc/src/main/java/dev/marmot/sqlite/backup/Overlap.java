@@ -29,7 +29,10 @@ public record Overlap(long tables, long keptTables, long rows, long laterRows) {
     return rows == 0 ? NONE : new Overlap(1, 2 * unchanged > rows ? 1 : 0, rows, laterRows);
   }
 
-  /** Of two databases that are not in use. The later one may be missing. */
+  /**
+   * Of two databases that are not in use. The later one may be missing. A full-text table counts by
+   * its content, since equal texts can have different indexes.
+   */
   public static Overlap of(Path earlier, Path later) {
     DatabaseFile file = new DatabaseFile(earlier, Duration.ZERO);
     try (Connection connection = file.connect()) {
@@ -41,7 +44,7 @@ public record Overlap(long tables, long keptTables, long rows, long laterRows) {
       for (String table :
           names(
               connection,
-              "SELECT name FROM pragma_table_list WHERE schema=? AND type='table'",
+              "SELECT name FROM pragma_table_list WHERE schema=? AND (type='table' OR type='shadow' AND name GLOB '*_content')",
               "main")) {
         if (!Sql.isOwn(table) && !table.startsWith("sqlite_")) {
           sum = sum.plus(compare(connection, table));

@@ -69,6 +69,15 @@ final class SuccessionTest {
   }
 
   @Test
+  void clusterWithOnlyAFullTextTable_isNotTakenForEmpty() throws Exception {
+    String schema = "CREATE VIRTUAL TABLE note USING fts5(words);";
+    store("former", schema + "INSERT INTO note VALUES('kept')", -3);
+    store("new", schema, -1);
+
+    assertThatThrownBy(this::restoredHistory).isInstanceOf(AmbiguousStoreException.class);
+  }
+
+  @Test
   void laterRestore_replacesAnEmptyAttemptToo() throws Exception {
     store("former", USED, -5);
     store("attempt", FRESH, -3);
