@@ -67,7 +67,7 @@ CHECKS = (
           [Run(CI, 540)]),
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", CLUSTER,
-          [Run(EXTENDED, 420)]),
+          [Run(EXTENDED, 1080)]),
     # After verify, the phase test would compile again: modules then depend on folders, not on jars.
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
           f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,

@@ -18,24 +18,25 @@ import java.util.function.BooleanSupplier;
  * Takes out of an origin's change sets what earlier formats lacked. Stored logs can hold such
  * entries, so every node must still apply them.
  *
- * @param unedited whether rows do not say what was done to them now, as in format 2
- * @param unmarked whether records are neither undoable nor validated, as in format 3
+ * @param unedited whether rows do not say what was done to them now, and cannot be undone
+ * @param formatThree whether records are neither undoable nor validated
  */
-record FormerSender(BooleanSupplier unedited, boolean unmarked) {
+record FormerSender(BooleanSupplier unedited, boolean formatThree) {
   OrderedLogs around(OrderedLogs logs) {
     return (OrderedLogs)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {OrderedLogs.class},
             (proxy, method, arguments) -> {
-              if (unmarked
+              if (isFormer()
                   && method.getName().equals("propose")
                   && LogId.ORDER.equals(arguments[0])) {
                 OrderLogEntry.Builder entry =
                     OrderLogEntry.parseFrom((ByteString) arguments[1]).toBuilder();
                 entry.getItemsBuilderList().stream()
                     .filter(OrderItem.Builder::hasRecord)
-                    .forEach(item -> item.getRecordBuilder().clearUndoable().clearValidated());
+                    .forEach(
+                        item -> item.getRecordBuilder().clearUndoable().setValidated(!formatThree));
                 return logs.propose(LogId.ORDER, entry.build().toByteString());
               }
               return call(logs, method, arguments);
@@ -60,6 +61,10 @@ record FormerSender(BooleanSupplier unedited, boolean unmarked) {
                                       .toList()))
                   : result;
             });
+  }
+
+  private boolean isFormer() {
+    return formatThree || unedited.getAsBoolean();
   }
 
   private static Object call(Object target, Method method, Object[] arguments) throws Throwable {
