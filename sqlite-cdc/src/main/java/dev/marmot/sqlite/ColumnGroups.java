@@ -59,7 +59,6 @@ public record ColumnGroups(
   /** The patch that leads from one row to the other. */
   public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
     List<Edit.Former> former = new ArrayList<>(2);
-
     for (int i = 0; i < groups.size(); i++) {
       List<Integer> group = groups.get(i);
       if (differ(group, before, after)) {

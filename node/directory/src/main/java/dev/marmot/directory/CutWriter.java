@@ -26,7 +26,6 @@ final class CutWriter implements Closeable {
   private final Map<String, Integer> detached = new HashMap<>();
 
   CutWriter(ReplicaParts parts) {
-
     this.manifest = parts.manifest();
     this.pieces = new PieceWriter(parts.options().home().resolve("cut"));
   }

@@ -32,7 +32,6 @@ final class TestCluster implements AutoCloseable {
   Set<DirectoryRule> leftOut = Set.of();
   List<String> excluded = List.of();
   int seed;
-
   Set<String> mapped = Set.of();
   Supplier<Runnable> pause = () -> () -> {};
   int pauses;

@@ -205,7 +205,6 @@ public record StoreOptions(
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();
     private BooleanSupplier keepBoth = keepBoth();
-
     private Optional<SchemaPace> schema = schema();
     private long historyBytes = historyBytes();
     private Set<MergeRule> leftOut = leftOut();

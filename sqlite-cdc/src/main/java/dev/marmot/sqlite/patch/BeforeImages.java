@@ -36,7 +36,6 @@ public final class BeforeImages implements AutoCloseable {
   private final AtomicLong fallbacks = new AtomicLong();
   private volatile MirrorLink mirror;
   private volatile MergePolicy policy;
-
   private volatile boolean active;
   private volatile long scanned;
   private volatile long bytes;

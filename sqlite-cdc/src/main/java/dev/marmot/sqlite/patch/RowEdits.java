@@ -21,7 +21,6 @@ public final class RowEdits {
   private final MergePolicy policy;
   private final StoreOptions options;
   private final Shadowed shadowed;
-
   private final PendingVersions.Base base;
   private int fallbacks;
 
@@ -42,7 +41,6 @@ public final class RowEdits {
     this.policy = images.policy();
     this.options = images.options();
     this.shadowed = shadowed;
-
     this.base = new PendingVersions.Base(position, versions.applied(), Set.of());
   }
 

@@ -73,12 +73,10 @@ final class FileInDoubtTest extends WithReplicas {
       throws Exception {
     Replica a = node(withMarmot);
     CompletableFuture<FileInDoubtException> found = watched(a);
-
     shell(command);
     FileInDoubtException doubt = found.get(1, TimeUnit.MINUTES);
 
     assertThat(doubt.what()).containsPattern("node1.db was (" + what + ")");
-
     // The write-ahead log of before would damage it for whoever opens it next.
     assertThat(Shell.run(a.file, "SELECT count(*), max(id) FROM t; PRAGMA integrity_check"))
         .isEqualTo("300|300\nok");

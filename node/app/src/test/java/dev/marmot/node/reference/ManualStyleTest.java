@@ -14,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Pages for users describe the present product (CONTRIBUTING.md#the-manual). */
 class ManualStyleTest {
   private static final int MAX_SKIPPED_BLOCKS = 3;
-
   private static final Path TROUBLESHOOTING = Path.of("docs/operations/troubleshooting.md");
 
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 
 /** Names of types. What a single file can break alone is in config/checkstyle.xml. */
 class StyleTest {
-
   private static final Pattern MESSAGE = Pattern.compile("(?m)^message (\\w+)");
 
   /** Messages of the wire formats count, too. */

@@ -83,10 +83,8 @@ class FairnessTest {
             "longest hold %.3f s, %d change sets applied; with a busy timeout of 5 s %s, of 10 ms %s"
                 .formatted(hold, applied, patient, hasty);
         assertThat(patient.failed()).as(figures).isZero();
-
         assertThat(patient.done()).as(figures).isGreaterThan(20);
         assertThat(hasty.done()).as(figures).isGreaterThan(20);
-
         assertThat(applied).as(figures).isGreaterThan(5); // replicating is not starved either
         assertThat(replicator.error()).isEmpty();
       }

@@ -38,7 +38,6 @@ final class Archivist {
   private final StoreConfig config;
   private final Archive archive;
   private final SnapshotSaver saver;
-
   private final StoreOwner owner;
 
   Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver) {

@@ -26,7 +26,6 @@ public final class TurnDealer {
   private final NodeId self;
   private final CompletableFuture<RaftNode> raft;
   private final SinkBook book;
-
   private final Turns turns = new Turns();
 
   /**
@@ -34,7 +33,6 @@ public final class TurnDealer {
    */
   public TurnDealer(NodeConfig config, String cluster, CompletableFuture<RaftNode> raft)
       throws IOException {
-
     this.self = config.self();
     this.raft = raft;
     this.book = new SinkBook(Feed.directory(config).resolve("sinks"), cluster);

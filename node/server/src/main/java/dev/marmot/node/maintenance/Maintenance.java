@@ -41,7 +41,6 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
   private final RaftNode raft;
   private final WriteAccess access;
   private final LongSupplier position;
-
   private final Loop loop;
   private final Random ids = new SecureRandom();
 
@@ -62,7 +61,6 @@ public final class Maintenance implements Upstream.Hold, AutoCloseable {
     this.raft = raft;
     this.access = access;
     this.position = position;
-
     this.loop = new Loop(self + "-maintenance", this::step);
   }
 

@@ -25,7 +25,6 @@ public final class ConflictSharing implements AutoCloseable {
 
   private final NodeId self;
   private final SqliteReplicaStore store;
-
   private final CompletableFuture<RaftNode> raft;
   private final CompletableFuture<PeerWatch> peers;
   private final ConflictWaiters waiters;
@@ -40,7 +39,6 @@ public final class ConflictSharing implements AutoCloseable {
       CompletableFuture<PeerWatch> peers) {
     this.self = self;
     this.store = store;
-
     this.raft = raft;
     this.peers = peers;
     this.waiters = new ConflictWaiters(self, this::logEnd, this::ask);

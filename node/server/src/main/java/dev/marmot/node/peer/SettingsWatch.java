@@ -37,7 +37,6 @@ public final class SettingsWatch implements AutoCloseable {
   private final Supplier<SharedOptions> own;
   private final Supplier<Optional<ClusterSettings>> cluster;
   private final Supplier<MergePolicy> policy;
-
   private final PeerRounds rounds;
 
   public SettingsWatch(
@@ -48,7 +47,6 @@ public final class SettingsWatch implements AutoCloseable {
     this.policy = policy;
     this.own = own;
     this.cluster = cluster;
-
     this.rounds = new PeerRounds(self, "settings", EVERY);
   }
 

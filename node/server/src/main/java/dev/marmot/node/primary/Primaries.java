@@ -42,7 +42,6 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   private final ElectionConfig config;
   private final WritableReplica replica;
   private final LeaseVoter voter;
-
   private final RoleKeeper role;
   private final Handover handover;
   private final WriterSwitch writers;
@@ -75,7 +74,6 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     this.config = node.availability().election();
     this.replica = replica;
     this.voter = voter;
-
     this.role = new RoleKeeper(node, replica, raft, voter);
     this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
@@ -217,7 +215,6 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   /** Changes which nodes may write. The first primary is this node, unless another is preferred. */
   public CompletionStage<List<String>> choose(WriterChoice choice) {
-
     return handover
         .survey()
         .thenCompose(

@@ -113,7 +113,6 @@ record RestoreSource(RestoreParts node, RestoreRequest request, Path scratch, Lo
           "the store's cluster ran with --"
               + Identities.mode(!node.config().replicatesDirectory()));
     }
-
     Retrieval.Restored done = retrieval.download(own, file);
     Restorable.Staged staged = node.data().stage(file, paths(), scratch);
     warnings.addAll(staged.warnings());

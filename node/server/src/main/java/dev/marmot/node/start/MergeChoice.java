@@ -36,7 +36,6 @@ final class MergeChoice {
     SortedSet<Integer> targets = targets(known);
     int target = targets.first();
     List<Integer> seeded = nodes(known, (node, content) -> content.getSeed() != 0);
-
     FirstContent into = bringing.get(target);
     if (targets.size() > 1) {
       return Optional.of(

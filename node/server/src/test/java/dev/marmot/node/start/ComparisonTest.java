@@ -295,7 +295,6 @@ class ComparisonTest {
     differingFiles_andNodeThreeSaysMergeIntoTwo();
     change(2, content -> content.setMergeFailure("cannot merge: x"));
     assertThat(why(1)).contains("cannot merge: x").contains("restart node 2");
-
     takes(1, 2);
     assertThat(why(2)).contains("restart node 1 without --seed-from");
     change(2, content -> content.setMergeInto(3));

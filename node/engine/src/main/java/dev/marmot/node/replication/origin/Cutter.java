@@ -28,7 +28,6 @@ public final class Cutter {
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
-
   private final ProtocolRules rules;
 
   /**

@@ -82,7 +82,6 @@ public final class Origin {
   private boolean drained;
 
   private long gatherUntil = Long.MIN_VALUE;
-
   private final AtomicLong splits = new AtomicLong();
   private volatile Progress progress = new Progress(0, 0, false);
   private volatile long partRows;
@@ -291,7 +290,6 @@ public final class Origin {
       store.sync(); // sent implies durable here
     }
     CapturedChanges changes = standby ? taken.with(List.of()) : withoutSent(taken);
-
     boolean part = !changes.complete() && state.writers().hasOneWriter() && !standby;
     boolean joined =
         flight.awaitsParts()

@@ -24,7 +24,6 @@ record VotingHandler(NodeId self, RaftNode raft, PeerWatch peers) {
     if (raft.witnesses().contains(node)) {
       throw ClusterFaults.invalid(what + "a witness always votes; remove it instead");
     }
-
     if (voting && !node.equals(self) && peers.peer(node).filter(Peer::isReplicating).isEmpty()) {
       throw new ControlException(
           ControlException.Kind.UNAVAILABLE,
