@@ -108,6 +108,13 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-http3</artifactId>
+      <exclusions>
+        <exclusion>
+          <!-- As Vert.x does: nothing here speaks QUIC. -->
+          <groupId>io.netty</groupId>
+          <artifactId>netty-codec-native-quic</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
