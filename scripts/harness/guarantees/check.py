@@ -113,9 +113,9 @@ class Run:
         """Of the whole run."""
         return self.health.anomalies()
 
-    def play(self):
-        """Load and faults, then a barrier on every node."""
-        cluster, short = self.cluster, self.chosen.short
+    def start_load(self):
+        """Starts the nodes and their applications."""
+        cluster = self.cluster
         cluster.start()
         cluster.nodes[0].ask(f"/api/v1/policy/change?add={quote(rows.POLICY)}", 30, "POST")
         for node in cluster.nodes:
@@ -123,6 +123,11 @@ class Run:
         for index in range(len(cluster.nodes)):
             cluster.start_writer(index)
             cluster.start_reader(index)
+
+    def play(self):
+        """Load and faults, then a barrier on every node."""
+        cluster, short = self.cluster, self.chosen.short
+        self.start_load()
         begin, kind, took = time.monotonic(), None, None
         for kind in self.faults.play(self.kinds, begin + self.chosen.minutes * 60):
             waits = self.random.random() < (0.5 if short else 0.7) or self.faults.over  # else faults overlap

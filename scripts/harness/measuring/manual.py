@@ -10,6 +10,7 @@ COMMANDS = (
     "marmot bench hooks large failover",
     "measure busy --transactions 300",
     "measure pause",
+    "measure recovery",
     "measure durable --data-dir --postgres --rounds 5",
     "measure directory",
     "measure join",

@@ -1,12 +1,14 @@
 """How long replication takes to resume after each of torture's faults, on a machine that is not saturated."""
 import argparse
-import statistics
+import time
 from collections import defaultdict
 from pathlib import Path
 
 from ..guarantees import check
+from ..guarantees.site import Site
 
-IDLE_TARGET = 0.5
+MIN_IDLE = 0.5
+WARM_UP_SECONDS = SAMPLE_SECONDS = 10
 
 
 def _cpu_ticks() -> tuple[int, int]:
@@ -15,20 +17,31 @@ def _cpu_ticks() -> tuple[int, int]:
     return ticks[3] + ticks[4], sum(ticks)
 
 
+def _idle_share() -> float:
+    time.sleep(WARM_UP_SECONDS)
+    before = _cpu_ticks()
+    time.sleep(SAMPLE_SECONDS)
+    after = _cpu_ticks()
+    return (after[0] - before[0]) / (after[1] - before[1])
+
+
 def run(home: str, options: argparse.Namespace) -> None:
-    """Each fault of processes happens at least once. An anomaly makes the figures void."""
-    chosen = check.options().parse_args(["--faults=processes", "--minutes=0", "--seed=1", f"--rate={options.rate}"])
-    idle, total = _cpu_ticks()
-    done = check.torture(chosen, home)
-    idle, total = (after - before for after, before in zip(_cpu_ticks(), (idle, total)))
-    # So little load need not exercise every kind of conflict.
-    if wrong := [str(anomaly) for anomaly in done.anomalies if anomaly.kind != "not exercised"]:
-        raise RuntimeError("; ".join(wrong[:5]))
+    """Each fault of processes happens at least once, and none overlaps another."""
+    chosen = check.options().parse_args(["--faults=processes", "--seed=1", f"--rate={options.rate}"])
     by_fault: dict[str, list[float]] = defaultdict(list)
-    for fault, seconds in done.faults.recoveries.times:
-        by_fault[fault].append(seconds)
-    print(f"{'seconds until all nodes replicate after':<42}{'faults':>7}{'median':>8}{'longest':>8}")
-    for fault, times in [*sorted(by_fault.items()), ("any of them", [took for _, took in done.faults.recoveries.times])]:
-        print(f"{fault:<42}{len(times):>7}{statistics.median(times):>8.1f}{max(times):>8.1f}")
-    print(f"{idle / total:.0%} of the CPU was idle, including the starts"
-          + ("" if idle / total >= IDLE_TARGET else "; these times measure the machine, so lower --rate"))
+    with Site() as site:
+        load = check.Run(chosen, home, site)
+        load.start_load()
+        idle = _idle_share()
+        print(f"the load leaves {idle:.0%} of the CPU idle", flush=True)
+        if idle < MIN_IDLE:
+            raise RuntimeError("the times would measure the machine; lower --rate")
+        for fault in load.faults.play(load.kinds, 0):
+            by_fault[fault].append(load.health.recover(fault, load.faults.over))
+        load.compare()
+        load.complain()
+    if load.anomalies:
+        raise RuntimeError("; ".join(map(str, load.anomalies)))
+    print(f"{'seconds until all nodes replicate after':<42}{'faults':>7}{'longest':>8}")
+    for fault, times in sorted(by_fault.items()):
+        print(f"{fault:<42}{len(times):>7}{max(times):>8.1f}")
