@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: "The raft logs have entries that no node of Marmot wrote"
           description: "Another process has the credentials of a node, or the raft port is open. Change them."
+      - alert: MarmotMissedWrite
+        expr: increase(marmot_directory_missed_writes_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A write to the directory replicated late, and a failover could have lost it"
+          description: "Marmot has repaired it. marmot status names the file, and says what to do."
       - alert: MarmotSinkFailing
         expr: marmot_sink_failing > 0
         for: 10m

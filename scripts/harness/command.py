@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import urllib.error
+from pathlib import Path
 from typing import Collection
 
 from .node import LAUNCHER
@@ -20,6 +21,13 @@ def parser(name, description):
     made.add_argument("--dir", help="where files and logs are kept; else they are in a temporary folder, which is"
                                     " deleted when all is well")
     return made
+
+
+def _check_no_missed_write(home: Path) -> None:
+    """Marmot repairs what a fast path of --data-dir has missed, which must not pass for success."""
+    for log in (path for depth in range(4) for path in home.glob("*/" * depth + "*.log") if path.is_file()):
+        if b"a comparison has found a missed write" in log.read_bytes():
+            raise RuntimeError(f"a node has missed a write, see {log}")
 
 
 @contextlib.contextmanager
@@ -35,6 +43,7 @@ def folder(kept, task):
         # Builds Marmot where it is not built yet, and says so: no node has to wait for that.
         subprocess.run([LAUNCHER, "--version"], stdout=subprocess.DEVNULL, check=True)
         yield home
+        _check_no_missed_write(Path(home))
     except urllib.error.HTTPError as e:
         sys.exit(f"cannot {task}: {e.url}: {e}: {e.read().decode(errors='replace')}; files and logs: {home}")
     except (RuntimeError, OSError, subprocess.SubprocessError) as e:

@@ -29,9 +29,10 @@ def program(command: str, package: str = "") -> Debian:
 
 @dataclass(frozen=True)
 class Pip:
-    """A virtual environment, which the check finds again by the same pins."""
+    """A virtual environment, which the check finds again by the same pins, or else through PYTHONPATH."""
 
     pins: tuple[str, ...]
+    importable: bool = False
 
     @property
     def name(self) -> str:
@@ -71,7 +72,9 @@ def install(packages: Sequence[Package]) -> dict[str, str]:
     environment = dict(os.environ)
     for package in packages:
         if isinstance(package, Pip):
-            installed(*package.pins)
+            home = Path(installed(*package.pins)).parent
+            if package.importable:
+                environment["PYTHONPATH"] = os.pathsep.join(map(str, home.glob("lib/*/site-packages")))
         elif isinstance(package, Java25):
             environment["JAVA_25"] = package.java()
         elif isinstance(package, Conda) and not shutil.which(package.command):

@@ -91,6 +91,30 @@ def _comparison(site: Site, _: int) -> None:
            "1.5 times", took <= 1.5 * floor)
 
 
+def _scrubbing(site: Site, _: int) -> None:
+    host = site.primary()
+    _journal(host, "WAL")
+
+    def sample() -> tuple[float, int, float]:
+        thread, = (it for it in Path(f"/proc/{host.process.pid}/task").iterdir()
+                   if (it / "comm").read_text(encoding="utf-8").endswith("-directory\n"))
+        return (time.monotonic(), host.count("comparedBytes"),
+                int((thread / "schedstat").read_text(encoding="ascii").split()[0]) / 1e9)
+    for _ in range(2):  # the first write has all pages read
+        _sql(host, LARGE + "?kept", WRITE)
+    before = sample()
+    wait(lambda: host.count("comparedBytes") > before[1], "the comparison")
+    before = sample()
+    time.sleep(15)  # the length of the measurement
+    took, read, processor = (later - earlier for earlier, later in zip(before, sample()))
+    report("the background comparison", f"{read / MIB / took:.1f} MiB/s, {processor / took:.1%} of a core")
+    other = next(it for it in site.hosts if it is not host)
+    moves = []
+    for source, target in (host, other), (other, host):
+        moves.append(seconds(functools.partial(source.tell, "primary", "move", str(target.number))))
+    report("a handover that has to finish it; one that does not", f"{moves[0]:.1f}; {moves[1]:.1f} s")
+
+
 def _long_transaction(site: Site, _: int) -> None:
     host = site.primary()
     _journal(host, "DELETE")
@@ -192,9 +216,9 @@ def _former_primary(site: Site, _: int) -> None:
            "one pass", passes < 1.5)
 
 
-CASES = {"writes": _small_writes, "kept": _kept_connection, "comparison": _comparison, "transaction": _long_transaction,
-         "download": _download, "upload": _upload, "log": _log, "rename": _rename, "sparse": _sparse,
-         "return": _former_primary, "file": _large_file}
+CASES = {"writes": _small_writes, "kept": _kept_connection, "comparison": _comparison, "scrubbing": _scrubbing,
+         "transaction": _long_transaction, "download": _download, "upload": _upload, "log": _log, "rename": _rename,
+         "sparse": _sparse, "return": _former_primary, "file": _large_file}
 
 
 def run(home: str, options: argparse.Namespace) -> None:

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Compares the blocks of files with their hashes in the manifest, many for each read and query. */
 final class BlockComparison {
@@ -14,7 +15,7 @@ final class BlockComparison {
   private static final int QUERY_BLOCKS = 1024;
 
   private final Manifest manifest;
-  private final WorkCounts counts;
+  private final LongAdder readBytes;
   private final ByteBuffer batch = ByteBuffer.allocate(BATCH_BYTES);
 
   /** Gets the blocks that differ, in their order. The data is valid only during the call. */
@@ -24,8 +25,12 @@ final class BlockComparison {
   }
 
   BlockComparison(ReplicaParts parts) {
-    this.manifest = parts.manifest();
-    this.counts = parts.counts();
+    this(parts.manifest(), parts.counts().readBytes);
+  }
+
+  BlockComparison(Manifest manifest, LongAdder readBytes) {
+    this.manifest = manifest;
+    this.readBytes = readBytes;
   }
 
   /** Compares the blocks from one up to before another with those of the manifest's row. */
@@ -45,7 +50,7 @@ final class BlockComparison {
       if (!hole) {
         content.read(
             first, batch.clear().limit((count - 1) * size + content.lengthOf(first + count - 1)));
-        counts.readBytes.add(batch.limit());
+        readBytes.add(batch.limit());
       }
       ByteString hash = ByteString.EMPTY;
       for (int i = 0; i < count; i++) {

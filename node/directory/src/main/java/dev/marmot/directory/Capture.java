@@ -65,6 +65,12 @@ final class Capture {
   /** Those that were created, removed or renamed since the last round. */
   private final List<String> named = new ArrayList<>();
 
+  /** Those of them for which there is no reason but the sweep. */
+  private final Set<String> swept = new HashSet<>();
+
+  /** The swept paths whose content has turned out to differ, while no event explains that. */
+  private final Set<String> unannounced = new HashSet<>();
+
   private final Map<String, Verification> rereads = new HashMap<>();
   private Attempt attempt = new Attempt(0);
   private long resumedAt;
@@ -90,11 +96,11 @@ final class Capture {
     }
   }
 
-  Capture(ReplicaParts parts) throws IOException {
+  Capture(ReplicaParts parts, Scrubber scrubber) throws IOException {
     this.parts = parts;
     this.tree = parts.tree();
     this.manifest = parts.manifest();
-    this.reader = new PathReader(parts);
+    this.reader = new PathReader(parts, scrubber);
     // So that their pages are tracked before the application starts.
     manifest.databases().stream()
         .filter(item -> item.entry().getLength() >= PageTracker.URGENT_BYTES)
@@ -113,9 +119,16 @@ final class Capture {
         || !reader.mapped().isEmpty();
   }
 
-  /** Has the next cut look at a path. */
-  void suspect(String path) {
-    due.add(path);
+  /** Has the next cut look at a path that should be unchanged. */
+  void sweep(String path) {
+    if (due.add(path)) {
+      swept.add(path);
+    }
+  }
+
+  /** See {@link DatabaseReader#expectedPages}. */
+  BlockSet expectedPages(String path) {
+    return reader.expectedPages(path);
   }
 
   /** Has the next cut read all of a path. */
@@ -140,10 +153,17 @@ final class Capture {
    */
   boolean collect(CutWriter cut, boolean awaited) throws IOException {
     attempt.awaited = awaited;
-    reader.mapped(parts.host().mappedPaths());
+    Set<String> mapped = new HashSet<>(parts.host().mappedPaths());
+    mapped.addAll(parts.missed().withoutEvents());
+    due.addAll(reader.mapped()); // a mapping that has ended may have had a last write
+    swept.removeAll(reader.mapped());
+    swept.removeAll(mapped);
+    reader.mapped(mapped);
     if (!settle(cut)) {
       return false;
     }
+    unannounced.forEach(parts.missed()::addWithoutEvent);
+    unannounced.clear();
     Set<String> rewritten = reader.compareSkipped();
     due.addAll(rewritten);
     return rewritten.isEmpty();
@@ -277,6 +297,9 @@ final class Capture {
     boolean lock = attempt.awaited && attempt.unpaused.contains(path) && age() > LOCK_AFTER_MILLIS;
     long before = cut.pieces().bytes();
     long read = parts.counts().readBytes.sum();
+    long blocks = cut.blocks();
+    boolean unsuspected =
+        swept.remove(path) && !reader.commitsPending().contains(path) && !tree.isUncopied(path);
     invalid.add(path);
     try {
       if (reader.read(path, known, cut, Optional.ofNullable(rereads.get(path)), lock)) {
@@ -289,6 +312,12 @@ final class Capture {
       }
     } catch (BusyDatabaseException e) {
       attempt.busy = Optional.of(path);
+    }
+    // A long write raises its event only when it ends.
+    if (unsuspected
+        && cut.blocks() > blocks
+        && tree.stat(path).filter(stat -> stat.age().compareTo(PathReader.QUIET) > 0).isPresent()) {
+      unannounced.add(path);
     }
     parts
         .counts()
@@ -311,6 +340,8 @@ final class Capture {
   private Set<String> takeChanges() throws IOException {
     TreeWatcher.Events events = parts.watcher().drain();
     Set<String> changed = ChangedPaths.of(events, tree, manifest);
+    swept.removeAll(changed);
+    unannounced.removeAll(changed);
     invalid.addAll(reader.check(events));
     for (String path : List.copyOf(changed)) {
       if (!events.has(path, Inotify.ATTRIBUTES) && reader.awaitsCommit(path)) {

@@ -21,6 +21,7 @@ final class CutWriter implements Closeable {
 
   private boolean lacksData;
   private int moves;
+  private long blocks;
 
   /** For the new path of each detached file, the number of its rename. */
   private final Map<String, Integer> detached = new HashMap<>();
@@ -77,11 +78,16 @@ final class CutWriter implements Closeable {
       block.setData(UnsafeByteOperations.unsafeWrap(data.toByteArray()));
     }
     pieces.add(block.build());
+    blocks++;
     manifest.capture(id, number, hash);
     if (pieces.bytes() > DirectoryLimits.CUT_BYTES) {
       throw new IOException(
           DirectoryLimits.tooLarge("what has changed at once", DirectoryLimits.CUT_BYTES));
     }
+  }
+
+  long blocks() {
+    return blocks;
   }
 
   /** Whether only this node has some of its blocks. */

@@ -36,6 +36,12 @@ final class DatabaseFiles {
 
   private static final int HEADER_BYTES = 28;
 
+  /** Bytes 21 to 23 of each database. A cipher may leave only the first 16 readable. */
+  private static final int PAYLOAD_FRACTIONS = 0x402020;
+
+  /** What SQLite's checksum extension reserves in each page. Ciphers reserve more. */
+  private static final int CHECKSUM_BYTES = 8;
+
   private DatabaseFiles() {}
 
   /** The first bytes of a database. Immutable. */
@@ -47,9 +53,21 @@ final class DatabaseFiles {
       return bytes.slice(0, MAGIC.size()).equals(MAGIC.asReadOnlyByteBuffer())
               && size >= 512
               && Integer.bitCount(size) == 1
+              && (bytes.getInt(20) & 0xffffff) == PAYLOAD_FRACTIONS
           ? Optional.of(new Header(size, bytes.get(19) == 2, bytes.getInt(24)))
           : Optional.empty();
     }
+  }
+
+  /** The size of a database according to its first page. The file can be longer. */
+  static long contentPages(ByteBuffer first) {
+    return Integer.toUnsignedLong(first.getInt(28));
+  }
+
+  /** Judges by a first page, whose bytes 72 to 91 are zeros unless they are encrypted. */
+  static boolean mayBeEncrypted(ByteBuffer first) {
+    return Byte.toUnsignedInt(first.get(20)) > CHECKSUM_BYTES
+        || !first.slice(72, 20).equals(ByteBuffer.allocate(20));
   }
 
   static boolean isDatabase(FileTree tree, String path) throws IOException {

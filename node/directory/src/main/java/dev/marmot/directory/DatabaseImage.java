@@ -241,6 +241,11 @@ final class DatabaseImage implements FileContent {
         .map(live -> List.of(salts, live.salts(), (long) live.frames()));
   }
 
+  /** That of the journal that it reads; 0 without one. */
+  int journalNonce() {
+    return journal == null ? 0 : journal.nonce();
+  }
+
   Optional<WalIndex> index() {
     return Optional.ofNullable(index);
   }

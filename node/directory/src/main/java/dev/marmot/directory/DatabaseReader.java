@@ -90,6 +90,19 @@ final class DatabaseReader {
     }
   }
 
+  /** The pages that the next read will compare; none if that is all of them. */
+  BlockSet expectedPages() {
+    BlockSet pages = new BlockSet();
+    pages.addAll(stale);
+    inotify.use(tracker, () -> tracker.copy(pages));
+    return pages.isAll() ? new BlockSet() : pages;
+  }
+
+  /** Closes its sidecars, and has the next read compare all pages. */
+  void stopTracking() {
+    inotify.use(tracker, tracker::close);
+  }
+
   /** Has the next read compare all pages. */
   void distrust() {
     stale.addFrom(0);
@@ -191,6 +204,11 @@ final class DatabaseReader {
     } catch (BusyDatabaseException | NoSuchFileException | AccessDeniedException e) {
       return false; // reading it reports that
     }
+  }
+
+  /** Whether the last valid read has compared only some pages. */
+  boolean wasPartial() {
+    return valid != null && valid.partial();
   }
 
   boolean hasStamp(long stamp) {

@@ -1,6 +1,7 @@
 package dev.marmot.directory;
 
 import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
 import dev.marmot.proto.v1.DirectoryBlocksReply;
 import dev.marmot.proto.v1.DirectoryBlocksRequest;
 import dev.marmot.proto.v1.DirectoryCheck;
@@ -21,6 +22,10 @@ final class DirectoryCalls {
       new PeerMethod<>("directory-manifest", ManifestRequest.parser(), ManifestReply.parser());
   static final PeerMethod<Empty, DirectoryCheck> VERIFY =
       new PeerMethod<>("directory-verify", Empty.parser(), DirectoryCheck.parser());
+
+  /** Has the primary check its fast paths. The reply is a position that has all repairs. */
+  static final PeerMethod<Empty, Int64Value> COMPARE =
+      new PeerMethod<>("directory-compare", Empty.parser(), Int64Value.parser());
 
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -23,7 +23,7 @@ public interface DirectoryHost {
    */
   Runnable pauseApplication();
 
-  /** The paths that the application has mapped for writing, which raises no event. */
+  /** The paths that the application can write without an event, as through mmap. */
   Set<String> mappedPaths();
 
   /** Called before the primary reads a path, so that a simulation can write at that moment. */

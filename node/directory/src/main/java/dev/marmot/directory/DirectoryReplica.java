@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
+import com.google.protobuf.Int64Value;
 import dev.marmot.proto.v1.DataChanges;
 import dev.marmot.proto.v1.DirectoryBlocksReply;
 import dev.marmot.proto.v1.DirectoryBlocksRequest;
@@ -48,6 +49,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
 
   private final DirectoryOptions options;
   private final Runnable wake;
+  private final PinnedFolders folders = new PinnedFolders();
   private final FileTree tree;
   private final Manifest manifest;
   private final TreeWatcher watcher;
@@ -55,6 +57,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   private final Owners owners;
   private final FormerExclusions formerlyExcluded;
   private final WorkCounts counts = new WorkCounts();
+  private final MissedWrites missed = new MissedWrites();
   private final LogRetention retention = new LogRetention();
   private final Queue<Runnable> requests = new ConcurrentLinkedQueue<>();
   private final Queue<Awaited> awaited = new ConcurrentLinkedQueue<>();
@@ -88,7 +91,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
   public DirectoryReplica(DirectoryOptions options, Runnable wake) throws IOException {
     this.options = options;
     this.wake = wake;
-    this.tree = new FileTree(options.root(), options.excluded());
+    this.tree = new FileTree(options.root(), options.excluded(), Optional.of(folders));
     this.manifest = new Manifest(Files.createDirectories(options.home()).resolve(MANIFEST));
     this.watcher = new TreeWatcher(tree, manifest);
     this.owners = new Owners(options.home());
@@ -125,8 +128,29 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         DirectoryCalls.BLOCKS.by(this::blocks),
         DirectoryCalls.MANIFEST.by(
             request -> ask(() -> Objects.requireNonNull(export).give(request))),
+        DirectoryCalls.COMPARE.by(request -> compareAsPrimary(true).thenApply(Int64Value::of)),
         DirectoryCalls.VERIFY.by(
             request -> ask(this::beginVerification).thenCompose(Verification::result)));
+  }
+
+  /**
+   * Like {@link #flush}, but a primary first compares what its fast paths have skipped.
+   *
+   * @param allFiles whether to look at the stamps of all files too, not only at databases
+   */
+  public CompletableFuture<Long> compareAsPrimary(boolean allFiles) {
+    return ask(() -> primary.map(it -> it.compare(allFiles)).orElseGet(this::flush))
+        .thenCompose(Function.identity());
+  }
+
+  /** Has the primary do that for all files, and completes when this node has the result. */
+  public CompletableFuture<Long> compareOnPrimary(Duration limit) {
+    int node = view.state().getPrimary();
+    return node == options.self() || node == 0
+        ? compareAsPrimary(true)
+        : DirectoryCalls.COMPARE
+            .call(Objects.requireNonNull(host).to(node), Empty.getDefaultInstance(), limit)
+            .thenCompose(position -> reached(position.getValue()));
   }
 
   private CompletableFuture<DirectoryBlocksReply> blocks(DirectoryBlocksRequest request) {
@@ -197,6 +221,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         () -> {
           try {
             answer.complete(request.answer());
+          } catch (FileSystemException e) {
+            answer.completeExceptionally(new IOException(describe(e), e));
           } catch (IOException | RuntimeException e) {
             answer.completeExceptionally(e);
           }
@@ -219,7 +245,16 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     if (roles == null) {
       ReplicaParts parts =
           new ReplicaParts(
-              options, node, tree, manifest, watcher, owners, formerlyExcluded, counts, wake);
+              options,
+              node,
+              tree,
+              manifest,
+              watcher,
+              owners,
+              formerlyExcluded,
+              counts,
+              missed,
+              wake);
       roles = new Roles(parts, aside, retention);
       export = new ManifestExport(parts);
     }
@@ -227,6 +262,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
       return step(roles, Objects.requireNonNull(export));
     } catch (IOException | RuntimeException e) {
       throw failed(roles, e);
+    } finally {
+      folders.release();
     }
   }
 
@@ -244,15 +281,18 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     return verification == null ? pause : Math.min(pause, 1);
   }
 
+  private String describe(Exception failure) {
+    String message = folders.named(String.valueOf(failure.getMessage()));
+    return failure instanceof FileSystemException
+        ? "%s (%s); check its disk and permissions"
+            .formatted(message, failure.getClass().getSimpleName())
+        : message;
+  }
+
   private IllegalStateException failed(Roles present, Exception failure) {
-    String why =
-        failure instanceof FileSystemException
-            ? "%s (%s); check its disk and permissions"
-                .formatted(failure.getMessage(), failure.getClass().getSimpleName())
-            : failure.getMessage();
     IllegalStateException thrown =
         new IllegalStateException(
-            "cannot replicate %s: %s".formatted(options.root(), why), failure);
+            "cannot replicate %s: %s".formatted(options.root(), describe(failure)), failure);
     try {
       present.recover(failure);
       publish(present);
@@ -270,6 +310,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     List<String> warnings = last.warnings();
     DirectoryStatus totals = last.totals();
     if (options.now() >= statusAt
+        || missed.count() != totals.getMissedWrites()
         || !problem.equals(last.problem())
         || !present.shortage().equals(last.shortage())) {
       statusAt = options.now() + STATUS_MILLIS;
@@ -288,6 +329,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
       totals =
           totals.toBuilder()
               .setSetAsideBytes(aside.bytes())
+              .setComparisonAgeMillis(present.primary().map(Primary::comparisonAge).orElse(0L))
+              .setMissedWrites(missed.count())
               .clearCostliest()
               .addAllCostliest(counts.costliest(COSTLIEST_PATHS))
               .build();
@@ -412,6 +455,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         roles.close();
         Objects.requireNonNull(export).close();
       }
+    } finally {
+      folders.release();
     }
   }
 }

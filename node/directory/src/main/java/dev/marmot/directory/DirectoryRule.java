@@ -26,6 +26,12 @@ public enum DirectoryRule {
    * After a restart of a write-ahead log, its frames must have all commits that the index counts.
    */
   COUNT_COMMITS,
+  /** That count proves nothing if a connection may have rebuilt the index. */
+  COUNT_BY_ONE_INDEX,
+  /** The pages of a file after the size in its header count as changed. */
+  PAGES_AFTER_THE_CONTENT,
+  /** A transaction with an encrypted journal has all pages compared. */
+  ENCRYPTED_JOURNALS,
   /** The first primary serves only when a majority has fetched its files. */
   SEED_BEFORE_SERVING
 }

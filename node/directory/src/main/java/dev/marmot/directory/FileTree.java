@@ -41,6 +41,7 @@ final class FileTree {
   private final Path root;
   private final Exclusions excluded;
   private final Object identity;
+  private final Optional<PinnedFolders> folders;
   private final SortedMap<String, String> uncopied = new TreeMap<>();
 
   /** The file system on which each directory was first seen. */
@@ -49,6 +50,14 @@ final class FileTree {
   private final Map<Object, String> volumes = new HashMap<>();
 
   FileTree(Path root, Exclusions excluded) throws IOException {
+    this(root, excluded, Optional.empty());
+  }
+
+  /**
+   * @param folders for a directory that other users can change meanwhile
+   */
+  FileTree(Path root, Exclusions excluded, Optional<PinnedFolders> folders) throws IOException {
+    this.folders = folders;
     this.root = root.toRealPath();
     this.excluded = excluded;
     this.identity = identity();
@@ -142,12 +151,14 @@ final class FileTree {
   /** Empty if it does not exist, or one of its ancestors is no directory. */
   Optional<FileStat> stat(String path) throws IOException {
     Optional<FileStat> found = path.equals(TOP) || isSafe(path) ? lstat(path) : Optional.empty();
-    return found.isPresent() && isReachable(path) ? found : Optional.empty();
+    return found.isPresent() && (folders.isPresent() || isReachable(path))
+        ? found
+        : Optional.empty();
   }
 
   private Optional<FileStat> lstat(String path) throws IOException {
     try {
-      return Optional.of(FileStat.of(LongPaths.usable(root.resolve(path))));
+      return Optional.of(FileStat.of(place(path)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (FileSystemException e) {
@@ -212,10 +223,16 @@ final class FileTree {
 
   /** The caller must not follow a link at the path itself, nor keep the result. */
   Path resolve(String path) throws IOException {
-    if (!isReachable(path)) {
+    if (!(folders.isPresent() && isSafe(path)) && !isReachable(path)) {
       throw new NoSuchFileException(root + "/" + parent(path), null, "not a directory");
     }
-    return LongPaths.usable(root.resolve(path));
+    return place(path);
+  }
+
+  private Path place(String path) throws IOException {
+    return folders.isPresent() && !path.equals(TOP)
+        ? folders.get().pin(root.resolve(path))
+        : LongPaths.usable(root.resolve(path));
   }
 
   /** Where a link points, in the form in which a standby can create it. */

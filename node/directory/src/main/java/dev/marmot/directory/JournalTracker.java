@@ -65,6 +65,9 @@ final class JournalTracker implements Closeable {
       wrote = false;
     }
     grown = true;
+    if (found == 0) {
+      sidecar.close(); // journal_mode=PERSIST never deletes it
+    }
   }
 
   void databaseWritten() {
@@ -115,11 +118,26 @@ final class JournalTracker implements Closeable {
           (page, offset, content) -> {
             touched.add(page - 1);
             addFreePages(content, read.pages());
+            if (page == 1) {
+              addNewPages(content);
+            }
           });
     }
     grown = read == null || !read.isUnchanged();
     if (grown) {
       changed.addFrom(0);
+    }
+  }
+
+  /**
+   * SQLite journals the first page before it takes any page. It does not journal those after the
+   * size in that header, which a padded file has already. An encrypted journal shows no free pages.
+   */
+  private void addNewPages(ByteBuffer first) {
+    if (DatabaseFiles.mayBeEncrypted(first)) {
+      touched.addFrom(leftOut.contains(DirectoryRule.ENCRYPTED_JOURNALS) ? Long.MAX_VALUE : 0);
+    } else if (!leftOut.contains(DirectoryRule.PAGES_AFTER_THE_CONTENT)) {
+      touched.addFrom(DatabaseFiles.contentPages(first));
     }
   }
 

@@ -10,6 +10,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 
 /** The calls of Linux that Java 17 lacks, with their numbers on x86-64 and ARM64. Thread-safe. */
 final class Libc {
@@ -27,6 +28,8 @@ final class Libc {
   private static final int ENOTDIR = 20;
   private static final int ELOOP = 40;
   private static final int WORKING_DIRECTORY = -100;
+  private static final int AT_SYMLINK_NOFOLLOW = 0x100;
+  private static final int RLIMIT_NOFILE = 7;
   private static final long SCHED_SETATTR = Platform.isARM() ? 274 : 314;
   private static final long SCHED_FIFO = 1;
   private static final long RESET_ON_FORK = 1;
@@ -74,6 +77,16 @@ final class Libc {
 
   private static native int getpriority(int which, int who);
 
+  private static native int getrlimit(int resource, long[] limits);
+
+  private static native int openat(int directory, byte[] path, int flags);
+
+  static long openFileLimit() {
+    long[] limits = {1024, 1024};
+    getrlimit(RLIMIT_NOFILE, limits);
+    return limits[0];
+  }
+
   /**
    * Lets this thread preempt others when it wakes (sched_setattr(2)). It gets the lowest real-time
    * priority if this process may set that, and otherwise the shortest time slice, which counts from
@@ -91,9 +104,14 @@ final class Libc {
     return check(open(name(path), flags), path);
   }
 
+  /** Opens the last name of a path in its open parent. */
+  static int openIn(int parent, Path path, int flags) throws IOException {
+    return check(openat(parent, name(Objects.requireNonNull(path.getFileName())), flags), path);
+  }
+
   static void setModified(Path path, Instant time) throws IOException {
     long[] times = {time.getEpochSecond(), time.getNano(), time.getEpochSecond(), time.getNano()};
-    check(utimensat(WORKING_DIRECTORY, name(path), times, 0), path);
+    check(utimensat(WORKING_DIRECTORY, name(path), times, AT_SYMLINK_NOFOLLOW), path);
   }
 
   /** The encoding in which Java names files. */

@@ -3,9 +3,12 @@ package dev.marmot.directory;
 import com.sun.jna.Platform;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import org.slf4j.Logger;
@@ -29,7 +32,8 @@ final class Metadata {
       if (time.isBefore(Instant.EPOCH) && Platform.isLinux()) {
         Libc.setModified(place, time); // Java would set 1970
       } else {
-        Files.setLastModifiedTime(place, FileTime.from(time));
+        Files.getFileAttributeView(place, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+            .setTimes(FileTime.from(time), null, null);
       }
       setMode(place, entry.getMode());
     }
@@ -41,7 +45,7 @@ final class Metadata {
       return;
     }
     try {
-      Files.setAttribute(place, "unix:mode", mode | special);
+      chmod(place, mode | special);
     } catch (FileSystemException e) {
       setMode(place, mode);
       log.atWarn()
@@ -52,6 +56,15 @@ final class Metadata {
   }
 
   static void setMode(Path place, int mode) throws IOException {
-    Files.setAttribute(place, "unix:mode", mode & 0777);
+    chmod(place, mode & 0777);
+  }
+
+  /** Follows no link that has taken the place. Java has to open the file for that. */
+  private static void chmod(Path place, int mode) throws IOException {
+    try {
+      Files.setAttribute(place, "unix:mode", mode, LinkOption.NOFOLLOW_LINKS);
+    } catch (AccessDeniedException e) { // so this is not root, and can change only its own files
+      Files.setAttribute(place, "unix:mode", mode);
+    }
   }
 }

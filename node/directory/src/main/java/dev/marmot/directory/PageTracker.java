@@ -116,7 +116,7 @@ final class PageTracker implements Inotify.Observer {
     if (!following) {
       following = true;
       follow(journal::written);
-      follow(wal::written);
+      follow(wal::begin);
     }
     follow(
         () -> {

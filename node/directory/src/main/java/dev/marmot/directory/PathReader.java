@@ -9,8 +9,8 @@ import java.nio.file.NotLinkException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -19,16 +19,20 @@ import java.util.stream.Stream;
 /** Reads one path of the primary at a time, and puts what differs from the manifest in a cut. */
 final class PathReader {
   /** A file that has been quiet for so long is synced, so that its stamp can vouch for it. */
-  private static final Duration QUIET = Duration.ofSeconds(5);
+  static final Duration QUIET = Duration.ofSeconds(5);
 
   /** From this size on, reading a database whole is worth a warning. */
   static final long LARGE_BYTES = 64 << 20;
+
+  /** A tracker holds up to four files open, and all together get a third of the limit. */
+  private static final long MAX_TRACKED = Libc.openFileLimit() / 12;
 
   private final ReplicaParts parts;
   private final FileTree tree;
   private final Manifest manifest;
   private final BlockComparison comparison;
   private final GrowingFiles growing;
+  private final Scrubber scrubber;
 
   /** Elsewhere the first write through mmap after a sync changes the stamp. */
   private final boolean onTmpfs;
@@ -36,10 +40,15 @@ final class PathReader {
   private Set<String> mapped = Set.of();
 
   private final Map<String, DatabaseReader> databases = new TreeMap<>();
+
+  /** The databases whose trackers follow events, the least recently read one first. */
+  private final Set<DatabaseReader> tracked = new LinkedHashSet<>();
+
   private final Set<String> unchecked = new HashSet<>();
   private final Set<String> commitsPending = new HashSet<>();
 
-  PathReader(ReplicaParts parts) throws IOException {
+  PathReader(ReplicaParts parts, Scrubber scrubber) throws IOException {
+    this.scrubber = scrubber;
     this.parts = parts;
     this.tree = parts.tree();
     this.manifest = parts.manifest();
@@ -129,7 +138,11 @@ final class PathReader {
   }
 
   private void forget(String path) {
-    Optional.ofNullable(databases.remove(path)).ifPresent(DatabaseReader::close);
+    DatabaseReader database = databases.remove(path);
+    if (database != null) {
+      database.close();
+      tracked.remove(database);
+    }
     unchecked.remove(path);
     commitsPending.remove(path);
   }
@@ -143,12 +156,25 @@ final class PathReader {
     Set<String> again = new HashSet<>(unchecked);
     // Another file may have this name, or events were lost.
     events.paths().stream().filter(path -> events.has(path, Inotify.NAMED)).forEach(this::forget);
-    again.removeIf(
-        path ->
-            databases.containsKey(path)
-                && Objects.requireNonNull(databases.get(path)).check(events));
+    for (String path : again.toArray(String[]::new)) {
+      DatabaseReader database = databases.get(path);
+      if (database != null && database.check(events)) {
+        again.remove(path);
+        if (database.wasPartial()) {
+          scrubber.readInPart(path);
+        } else {
+          scrubber.readWhole(path);
+        }
+      }
+    }
     unchecked.clear();
     return again;
+  }
+
+  /** See {@link DatabaseReader#expectedPages}. */
+  BlockSet expectedPages(String path) {
+    DatabaseReader database = databases.get(path);
+    return database == null ? new BlockSet() : database.expectedPages();
   }
 
   /** Whether a path is a database that only an open transaction has written since it was read. */
@@ -241,7 +267,7 @@ final class PathReader {
           database(before().getBlockSize()).beginAt(stat.stamp());
         }
       }
-      if (quiet && (written || !synced)) {
+      if (quiet && (written || !synced) && !scrubber.isUnchecked(path)) {
         manifest.restored(id, stat.stamp());
       }
       return true;
@@ -336,7 +362,15 @@ final class PathReader {
           && (found.pageSize() != pageSize || before().getKind() != FileEntry.Kind.DATABASE)) {
         forget(path);
       }
-      return databases.computeIfAbsent(path, same -> new DatabaseReader(parts, path, pageSize));
+      DatabaseReader database =
+          databases.computeIfAbsent(path, same -> new DatabaseReader(parts, path, pageSize));
+      if (!tracked.remove(database) && tracked.size() >= MAX_TRACKED) {
+        DatabaseReader oldest = tracked.iterator().next();
+        tracked.remove(oldest);
+        oldest.stopTracking();
+      }
+      tracked.add(database);
+      return database;
     }
 
     private boolean readDatabase(DatabaseReader database, boolean stampHolds, boolean lock)
@@ -344,7 +378,7 @@ final class PathReader {
       if (run.isEmpty() && awaitsCommit(path)) {
         keepContent();
         return true;
-      } else if (mapped.contains(path)) {
+      } else if (mapped.contains(path) || parts.missed().paths().contains(path)) {
         database.distrust();
       }
       boolean[] surprise = {false};

@@ -37,12 +37,16 @@ final class Primary {
   /** The confirmations that the open cut covers. */
   private final List<CompletableFuture<Long>> covered = new ArrayList<>();
 
+  /** Those who wait for the end of the sweep. */
+  private final List<CompletableFuture<Void>> sweepWaiters = new ArrayList<>();
+
+  private final Scrubber scrubber;
   private Capture capture;
   private @Nullable CutWriter cut;
   private @Nullable CutSender sender;
   private boolean mayEmpty;
   private boolean begun;
-  private boolean withOwners;
+
   private long cutAt;
   private long sweepAt;
   private String swept = FileTree.TOP;
@@ -53,10 +57,13 @@ final class Primary {
   Primary(ReplicaParts parts, TopDirectory top, boolean mayEmpty) throws IOException {
     this.top = top;
     this.standbys = new Survey(parts);
-    this.withOwners = !parts.owners().takeUnrecorded();
+    if (parts.owners().takeUnrecorded()) {
+      parts.watcher().rescan();
+    }
     this.parts = parts;
     this.manifest = parts.manifest();
-    this.capture = new Capture(parts);
+    this.scrubber = new Scrubber(parts);
+    this.capture = new Capture(parts, scrubber);
     this.mayEmpty = mayEmpty;
     this.sweepAt = parts.now() + SWEEP_PAUSE_MILLIS;
   }
@@ -72,6 +79,32 @@ final class Primary {
     return confirmed;
   }
 
+  /**
+   * Like {@link #confirm}, but first checks what the fast paths have found so far.
+   *
+   * @param allFiles whether to look at the stamps of all files too, not only at databases
+   */
+  CompletableFuture<Long> compare(boolean allFiles) {
+    CompletableFuture<Void> looked = new CompletableFuture<>();
+    if (allFiles) {
+      swept = FileTree.TOP;
+      sweepAt = 0;
+      sweepWaiters.add(looked);
+    } else {
+      looked.complete(null);
+    }
+    // All stages complete on the directory's thread.
+    return looked
+        .thenCompose(done -> confirm())
+        .thenCompose(position -> scrubber.finishAll())
+        .thenCompose(done -> confirm());
+  }
+
+  /** See {@link Scrubber#age}. */
+  long comparisonAge() {
+    return scrubber.age();
+  }
+
   static IllegalStateException notPrimary(int node) {
     return new IllegalStateException(
         "cannot confirm the writes: node %d is not the primary, and sets aside what it has not sent; look on the primary whether they took effect"
@@ -80,9 +113,12 @@ final class Primary {
 
   /** Returns after how many milliseconds to step again. */
   long step() throws IOException {
+    if (cut == null) {
+      scrubber.step(capture);
+    }
     if (sender == null) {
       if (cut == null && !begin()) {
-        return GATHER_MILLIS;
+        return scrubber.isAwaited() ? 1 : GATHER_MILLIS;
       } else if (!collect(Objects.requireNonNull(cut))) {
         return Math.min(GATHER_MILLIS, 1 + capture.age() / 10);
       }
@@ -90,7 +126,7 @@ final class Primary {
     if (sender != null) {
       sender.step();
     }
-    return sender == null && !waiting.isEmpty() ? 0 : GATHER_MILLIS;
+    return sender == null && !(waiting.isEmpty() && sweepWaiters.isEmpty()) ? 0 : GATHER_MILLIS;
   }
 
   private boolean begin() throws IOException {
@@ -98,16 +134,14 @@ final class Primary {
         !waiting.isEmpty()
             || !covered.isEmpty()
             || capture.isVerifying()
+            || !sweepWaiters.isEmpty()
             || !begun
             || endsSeeding();
     if (!wanted && parts.now() < cutAt) {
       return false;
-    } else if (!withOwners) {
-      withOwners = true;
-      parts.watcher().rescan();
     }
-    sweep(wanted ? AWAITED_SWEEP_PATHS : SWEEP_PATHS);
-    if (!wanted && !capture.hasWork() && top.change().isEmpty()) {
+    sweep(wanted && sweepWaiters.isEmpty() ? AWAITED_SWEEP_PATHS : SWEEP_PATHS);
+    if (!wanted && !scrubber.needsCut() && !capture.hasWork() && top.change().isEmpty()) {
       return false;
     }
     cut = new CutWriter(parts);
@@ -132,9 +166,13 @@ final class Primary {
   private void sweep(int paths) {
     if (parts.now() >= sweepAt) {
       List<Manifest.Item> items = manifest.after(swept, paths);
-      items.forEach(item -> capture.suspect(item.path()));
+      items.forEach(item -> capture.sweep(item.path()));
       swept = items.isEmpty() ? FileTree.TOP : items.get(items.size() - 1).path();
-      sweepAt = items.isEmpty() ? parts.now() + SWEEP_PAUSE_MILLIS : sweepAt;
+      if (items.isEmpty()) {
+        sweepAt = parts.now() + SWEEP_PAUSE_MILLIS;
+        sweepWaiters.forEach(waiter -> waiter.complete(null));
+        sweepWaiters.clear();
+      }
     }
   }
 
@@ -199,6 +237,7 @@ final class Primary {
       }
     }
     covered.clear();
+    scrubber.cutEnded();
     mayEmpty = false;
     begun = true;
     closeCut();
@@ -217,7 +256,7 @@ final class Primary {
   /** After a failure that has rolled the manifest back; the next cut compares all files. */
   void startOver() throws IOException {
     capture.close();
-    capture = new Capture(parts);
+    capture = new Capture(parts, scrubber);
     parts.watcher().rescan();
     closeCut();
   }
@@ -249,8 +288,10 @@ final class Primary {
     ended = true;
     capture.close();
     takeWaiting();
-    covered.forEach(
-        confirmed -> confirmed.completeExceptionally(notPrimary(parts.options().self())));
+    IllegalStateException why = notPrimary(parts.options().self());
+    covered.forEach(confirmed -> confirmed.completeExceptionally(why));
+    sweepWaiters.forEach(waiter -> waiter.completeExceptionally(why));
+    scrubber.fail(why);
     covered.clear();
     closeCut();
   }

@@ -19,6 +19,7 @@ record ReplicaParts(
     Owners owners,
     FormerExclusions formerlyExcluded,
     WorkCounts counts,
+    MissedWrites missed,
     Runnable wake) {
   /** Returns a call that asks for a step when it ends. */
   <T> CompletableFuture<T> waking(CompletionStage<T> call) {

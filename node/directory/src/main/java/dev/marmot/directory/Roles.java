@@ -352,6 +352,7 @@ final class Roles implements Closeable {
   Stream<String> warnings() {
     return Stream.of(
             room.warning().stream(),
+            parts.missed().warnings(),
             primary().stream().flatMap(Primary::warnings),
             parts.owners().warnings(),
             top.warning().stream(),

@@ -48,6 +48,11 @@ record WalIndex(int commits, int frames, int pages, long salts, int checkpointed
     return Optional.empty();
   }
 
+  /** Whether the log has restarted once since then. SQLite adds one to the first salt. */
+  boolean follows(WalIndex earlier) {
+    return (int) (salts >> Integer.SIZE) == (int) (earlier.salts >> Integer.SIZE) + 1;
+  }
+
   /** Both copies of the header, and the state of checkpoints. */
   private static ByteBuffer start(FileChannel index) throws IOException {
     return FileBlocks.read(index, 0, ATTEMPTED_AT + Integer.BYTES).rewind();

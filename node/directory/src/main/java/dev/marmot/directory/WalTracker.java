@@ -39,10 +39,13 @@ final class WalTracker implements Closeable {
 
   private boolean databaseWritten;
 
+  /** Whether the log may have frames, which a new index would not count. */
+  private boolean logUsed;
+
   private enum Doubt {
     /** Only after a checkpoint can SQLite overwrite frames. */
     CHECKPOINT,
-    /** After that, SQLite may have begun a new index, whose count of commits starts again. */
+    /** SQLite may have begun a new index, whose count of commits starts again. */
     NEW_INDEX,
     /** The log has restarted, or is new. */
     RESTART,
@@ -65,7 +68,18 @@ final class WalTracker implements Closeable {
     }
   }
 
+  /** Call when the tracking begins. */
+  void begin() throws IOException {
+    open();
+    logUsed = log.file() != null;
+  }
+
   void written() throws IOException {
+    logUsed = true;
+    open();
+  }
+
+  private void open() throws IOException {
     if (log.file() == null && log.open() != null) {
       doubtfulBatches = Inotify.BATCHES;
     }
@@ -75,8 +89,10 @@ final class WalTracker implements Closeable {
     }
   }
 
+  /** The first connection truncates the index, also one that a process has left behind. */
   void indexWritten() {
-    if (doubts.contains(Doubt.CHECKPOINT)) {
+    if (doubts.contains(Doubt.CHECKPOINT)
+        || (logUsed && !leftOut.contains(DirectoryRule.COUNT_BY_ONE_INDEX))) {
       doubts.add(Doubt.NEW_INDEX);
     }
   }
@@ -155,7 +171,9 @@ final class WalTracker implements Closeable {
     } else if (!grown) {
       doubts.add(Doubt.RESTART);
       restartBatches = 1;
-      if (commits + recent.commits != live.commits() - read.commits()) {
+      // A killed writer's commit frame, which no index counts, could make up for a skipped log.
+      int found = (live.follows(read) ? commits : 0) + recent.commits;
+      if (found != live.commits() - read.commits()) {
         doubts.add(Doubt.MISCOUNT);
       }
     }
@@ -179,8 +197,9 @@ final class WalTracker implements Closeable {
 
   private void judge() {
     boolean lost =
-        (doubts.contains(Doubt.MISCOUNT) && doubts.contains(Doubt.CHECKPOINT))
-            || (doubts.contains(Doubt.RESTART) && doubts.contains(Doubt.NEW_INDEX));
+        doubts.contains(Doubt.CHECKPOINT)
+            && (doubts.contains(Doubt.MISCOUNT)
+                || (doubts.contains(Doubt.RESTART) && doubts.contains(Doubt.NEW_INDEX)));
     if (lost && !leftOut.contains(DirectoryRule.COUNT_COMMITS)) {
       changed.addFrom(0);
       doubts.clear();
@@ -205,6 +224,7 @@ final class WalTracker implements Closeable {
   @Override
   public void close() throws IOException {
     read = WalIndex.NEW;
+    logUsed = false;
     doubts.clear();
     try (log) {
       closeIndex();

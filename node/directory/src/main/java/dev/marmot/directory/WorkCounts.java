@@ -16,6 +16,9 @@ final class WorkCounts {
   /** Of the application's files, to compare them or to set them aside. */
   final LongAdder readBytes = new LongAdder();
 
+  /** By the {@link Scrubber}. */
+  final LongAdder scrubbedBytes = new LongAdder();
+
   /** In cuts, before compression. */
   final LongAdder capturedBytes = new LongAdder();
 
@@ -62,6 +65,7 @@ final class WorkCounts {
         .setCapturedBytes(capturedBytes.sum())
         .setFullReads(fullReads.sum())
         .setPartialReads(partialReads.sum())
+        .setComparedBytes(scrubbedBytes.sum())
         .build();
   }
 }

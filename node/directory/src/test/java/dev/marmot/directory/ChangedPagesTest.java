@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,8 +47,19 @@ final class ChangedPagesTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @EnumSource(names = {"ACCOUNT_FOR_WRITES", "REUSED_FREE_PAGES"})
-  void withoutARule_aPageIsMissed(DirectoryRule rule) {
+  @EnumSource(
+      names = {
+        "ACCOUNT_FOR_WRITES",
+        "REUSED_FREE_PAGES",
+        "PAGES_AFTER_THE_CONTENT",
+        "COUNT_BY_ONE_INDEX",
+        "ENCRYPTED_JOURNALS"
+      })
+  void withoutARule_aPageIsMissed(DirectoryRule rule) throws Exception {
+    assumeTrue(
+        rule != DirectoryRule.ENCRYPTED_JOURNALS
+            || new ProcessBuilder("python3", "-c", "import sqlcipher3").start().waitFor() == 0,
+        "needs the Python package sqlcipher3");
     assertThatThrownBy(() -> Seeds.play(60, seed -> play(seed, Set.of(rule))))
         .hasMessageContaining("damaged:");
   }
@@ -66,14 +78,33 @@ final class ChangedPagesTest {
       for (int burst = 0; burst < BURSTS; burst++) {
         application.tell("maintain");
         application.awaitDone();
-        application.tell("burst");
-        while (burst % 4 > 0 && application.isBusy()) {
-          cuts += application.confirm(cluster, primary, standby, application.acknowledged());
+        if (burst % 4 < 2) { // without a cut, and perhaps without Marmot
+          TestCluster.Action whole =
+              () -> {
+                application.tell("burst");
+                application.awaitDone();
+              };
+          if (burst % 8 == 0) {
+            whole.run();
+          } else {
+            primary.withLateEvents(whole);
+          }
+        } else {
+          application.tell("burst");
+          while (application.isBusy()) {
+            cuts += application.confirm(cluster, primary, standby, application.acknowledged());
+          }
+          application.awaitDone();
         }
+        cluster.settle(primary);
+        application.check(standby.root, application.acknowledged());
+        // A killed transaction has written free pages, which count only after its rollback.
+        application.tell("roll back");
         application.awaitDone();
         cluster.settle(primary);
         compare(primary.root, standby.root);
       }
+      cluster.compare(primary);
       partialReads += primary.view().totals().getPartialReads();
       fullReads += primary.view().totals().getFullReads();
     } finally {

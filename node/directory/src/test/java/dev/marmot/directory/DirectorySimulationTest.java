@@ -47,6 +47,9 @@ final class DirectorySimulationTest {
         "ACCOUNT_FOR_WRITES",
         "REUSED_FREE_PAGES",
         "COUNT_COMMITS",
+        "COUNT_BY_ONE_INDEX",
+        "PAGES_AFTER_THE_CONTENT",
+        "ENCRYPTED_JOURNALS",
         "SEED_BEFORE_SERVING"
       })
   void withoutARule_aScheduleFails(DirectoryRule rule) throws IOException {

@@ -1,5 +1,7 @@
 package dev.marmot.directory;
 
+import org.junit.jupiter.api.Test;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,5 +34,30 @@ final class FileTreeTest {
       assertThat(tree.stat(prefix + path)).as(path).isEmpty();
       assertThatThrownBy(() -> tree.resolve(prefix + path)).isInstanceOf(NoSuchFileException.class);
     }
+  }
+
+  @Test
+  void folderThatBecomesALink_afterItWasChecked_isNotFollowed(@TempDir Path top)
+      throws IOException {
+    Path own = Files.createDirectories(top.resolve("data/uploads"));
+    Path other = Files.createDirectory(top.resolve("private"));
+    Files.writeString(own.resolve("file"), "own");
+    Path secret = Files.writeString(other.resolve("file"), "secret");
+    Metadata.setMode(secret, 0600);
+    PinnedFolders folders = new PinnedFolders();
+    FileTree pinned =
+        new FileTree(top.resolve("data"), new Exclusions(List.of()), Optional.of(folders));
+
+    Path checked = pinned.resolve("uploads/file");
+    Files.move(own, top.resolve("data/moved"));
+    Files.createSymbolicLink(own, other);
+
+    assertThat(checked).hasContent("own");
+    assertThat(folders.named(checked + ": denied")).isEqualTo(own.resolve("file") + ": denied");
+    assertThat(pinned.stat("uploads/file")).isEmpty();
+    Path link = Files.createSymbolicLink(top.resolve("data/link"), secret);
+    assertThatThrownBy(() -> Metadata.setMode(link, 0666)).isInstanceOf(IOException.class);
+    assertThat(FileStat.of(secret).mode()).isEqualTo(0600);
+    folders.release();
   }
 }

@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.PeerMethod;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -36,6 +37,9 @@ final class TestCluster implements AutoCloseable {
   Supplier<Runnable> pause = () -> () -> {};
   int pauses;
   long fetches;
+
+  /** Otherwise a missed write fails the test. */
+  boolean plantsMisses;
 
   /** Runs before the primary reads any path. */
   Runnable onRead = () -> {};
@@ -65,6 +69,10 @@ final class TestCluster implements AutoCloseable {
     return nodes.get(id - 1);
   }
 
+  interface Action {
+    void run() throws IOException;
+  }
+
   final class Node implements DirectoryHost {
     final int id;
     final Path root;
@@ -92,10 +100,31 @@ final class TestCluster implements AutoCloseable {
 
     /** Nothing is sent or stored on the way, as when it is killed. */
     void stop() throws IOException {
+      long missed = missedWrites();
       replica().close();
       replica = null;
       calls.forEach(call -> call.completeExceptionally(new IOException("it has stopped")));
       calls.clear();
+      assertThat(plantsMisses ? 0 : missed)
+          .as("damaged: the writes that node %d has missed", id)
+          .isZero();
+    }
+
+    long missedWrites() {
+      return view().totals().getMissedWrites();
+    }
+
+    /** Keeps this node from reading events meanwhile, as a garbage collection does. */
+    void withLateEvents(Action action) throws IOException {
+      try {
+        Field watcher = DirectoryReplica.class.getDeclaredField("watcher");
+        watcher.setAccessible(true);
+        synchronized (((TreeWatcher) watcher.get(replica())).inotify()) {
+          action.run();
+        }
+      } catch (ReflectiveOperationException e) {
+        throw new LinkageError(e.getMessage(), e);
+      }
     }
 
     boolean isUp() {
@@ -281,6 +310,14 @@ final class TestCluster implements AutoCloseable {
                     node ->
                         node.view().position() >= confirmed.join()
                             && node.view().problem().isEmpty()));
+  }
+
+  /** Has the primary check all that its fast paths have found. */
+  void compare(Node primary) {
+    CompletableFuture<Long> compared = primary.replica().compareAsPrimary(true);
+    until(compared::isDone);
+    assertThat(compared).isCompleted();
+    settle(primary);
   }
 
   /** Saves a backup on a node, and restores it into a new directory. */

@@ -115,8 +115,24 @@ final class StatusTable {
                     directory.getBytes(),
                     directory.getDatabases(),
                     directory.getMissingBytes()))
+        .row("  compared", comparison(status))
         .row("  writers", PrimaryCommand.words(status.getPrimary()))
         .row("  position", index(status.getPositionIndex()));
+  }
+
+  /** Only the primary compares. */
+  private static String comparison(StatusReply status) {
+    return status.getMembersList().stream()
+        .filter(
+            member -> member.getNode() == status.getPrimary().getPrimary() && member.getReachable())
+        .map(member -> member.getSummary().getDirectory())
+        .filter(DirectoryStatus::hasComparisonAgeMillis)
+        .map(
+            primary ->
+                "in full up to %,d s ago; %,d missed writes"
+                    .formatted(primary.getComparisonAgeMillis() / 1_000, primary.getMissedWrites()))
+        .findAny()
+        .orElse("-");
   }
 
   private static void database(TextTable facts, StatusReply status) {

@@ -22,10 +22,17 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Backups of a replicated directory. Thread-safe, for one backup at a time. */
 public final class DirectoryBackups implements BackupSource {
+  private static final Logger log = LoggerFactory.getLogger(DirectoryBackups.class);
   private static final long PAUSE_MILLIS = 5;
+
+  /** The primary's comparison gets a further second for so many bytes. */
+  private static final long SLOW_DISK_BYTES = 50 << 20;
+
   private final DirectoryReplica replica;
   private final Path root;
   private final Path scratch;
@@ -54,6 +61,10 @@ public final class DirectoryBackups implements BackupSource {
     Duration patience = timeout.orElse(STANDSTILL);
     task.step(SnapshotSaver.WAITING);
     await(replica.flush(), patience, "its pending writes were not replicated");
+    task.step("comparing the primary's files");
+    compare(
+        timeout.orElse(
+            STANDSTILL.plusSeconds(replica.view().totals().getBytes() / SLOW_DISK_BYTES)));
     try (OnlineBackup backup = replica.backUp(PrivateFiles.create(scratch))) {
       backup.limitTo(scope);
       BackupFile.Contents contents = complete(backup, patience, task);
@@ -67,6 +78,17 @@ public final class DirectoryBackups implements BackupSource {
     } catch (IOException | InterruptedException | RuntimeException e) {
       Files.deleteIfExists(scratch);
       throw e;
+    }
+  }
+
+  /** A backup matters most when the primary is gone, so that does not prevent one. */
+  private void compare(Duration limit) throws InterruptedException {
+    try {
+      var unused = replica.compareOnPrimary(limit).get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      log.atWarn()
+          .addKeyValue("reason", Failures.reason(e))
+          .log("backing up although the primary has not compared its files");
     }
   }
 

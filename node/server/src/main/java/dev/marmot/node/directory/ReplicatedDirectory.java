@@ -375,6 +375,11 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   }
 
   @Override
+  public CompletableFuture<?> checkReplication(boolean stopped) {
+    return replica.compareAsPrimary(!stopped);
+  }
+
+  @Override
   public void prepareHandover() {
     // The last cut needs no preparation.
   }

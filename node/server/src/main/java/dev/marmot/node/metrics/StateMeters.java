@@ -162,6 +162,18 @@ final class StateMeters {
         "marmot.directory.partial.reads",
         "Comparisons of only the pages that a database's journal or log named",
         s -> s.getDirectory().getPartialReads());
+    gauge(
+        "marmot.directory.comparison.age.seconds",
+        "Age of the oldest partial read that the primary has yet to check",
+        s -> s.getDirectory().getComparisonAgeMillis() / 1e3);
+    counter(
+        "marmot.directory.compared.bytes",
+        "Data read to check partial reads",
+        s -> s.getDirectory().getComparedBytes());
+    counter(
+        "marmot.directory.missed.writes",
+        "Writes that only a later comparison has found",
+        s -> s.getDirectory().getMissedWrites());
   }
 
   private void conflictArchive() {

@@ -45,6 +45,13 @@ final class Handover {
   private static final Duration SEND = Duration.ofSeconds(30);
   private static final Duration SEND_AT_EXIT = Duration.ofSeconds(10);
   private static final Duration TAKE_OVER = Duration.ofSeconds(10);
+
+  // How long a handover waits for the check of the files: with the application running, the same at
+  // an exit, and after the application has stopped.
+  private static final Duration CHECK = Duration.ofMinutes(1);
+  private static final Duration CHECK_AT_EXIT = Duration.ofSeconds(3);
+  private static final Duration LAST_CHECK = Duration.ofSeconds(1);
+
   private static final long POLL_MILLIS = 5;
 
   private final RoleKeeper role;
@@ -94,9 +101,10 @@ final class Handover {
     if (!obstacle.isEmpty()) {
       throw unavailable("node %d cannot take over: %s".formatted(node, obstacle));
     }
-    List<String> warnings;
+    List<String> warnings = new ArrayList<>();
+    check(false, CHECK).ifPresent(warnings::add);
     try {
-      warnings = stopWrites();
+      warnings.addAll(stopWrites());
       offer(term, node);
     } finally {
       role.resume();
@@ -138,8 +146,28 @@ final class Handover {
         () ->
             get(role.gate.written(), limit, "the application has not ended its write transaction"));
     replica.prepareHandover();
+    var unused = check(true, LAST_CHECK); // too short for a large database
     send(limit);
     checkNothingHeldBack();
+  }
+
+  /** Returns a warning unless the check has ended. The next primary is needed all the same. */
+  private Optional<String> check(boolean stopped, Duration limit) {
+    try {
+      var unused = replica.checkReplication(stopped).get(limit.toMillis(), TimeUnit.MILLISECONDS);
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw unavailable("this node is stopping");
+    } catch (ExecutionException | TimeoutException e) {
+      log.atInfo()
+          .addKeyValue("stopped", stopped)
+          .addKeyValue("reason", Failures.reason(e))
+          .log("handing over before all files are compared");
+      return Optional.of(
+          "node %d has not compared all its files within %d s; it does so as a standby, and `marmot aside` there lists any that differ"
+              .formatted(role.self, limit.toSeconds()));
+    }
   }
 
   private void checkNothingHeldBack() {
@@ -170,6 +198,9 @@ final class Handover {
 
   /** Before the node stops. A primary without a successor stays writable, as a writer does. */
   void leave() {
+    if (role.lease.usable() > 0) {
+      var unused = check(false, CHECK_AT_EXIT);
+    }
     role.leave();
     runSteps();
     WriterTerm term = role.term();

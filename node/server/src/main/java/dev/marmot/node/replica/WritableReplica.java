@@ -61,6 +61,15 @@ public interface WritableReplica extends Replica {
   /** Why a handover would lose data. */
   Optional<String> handoverObstacle();
 
+  /**
+   * Completes when it has checked that the other nodes get all that its files hold.
+   *
+   * @param stopped whether the application has stopped, so that it checks only what is quick
+   */
+  default CompletableFuture<?> checkReplication(boolean stopped) {
+    return CompletableFuture.allOf();
+  }
+
   /** Call once writes are refused, before the last ones are sent. Blocks. */
   void prepareHandover();
 
