@@ -7,7 +7,7 @@
  * What is assumed of the file system: renaming, deleting and truncating are durable at once and in order; a new
  * file has its name on disk with its first sync. With POWER_LIES=1 syncing does
  * nothing, like a disk that lies: a check that still passes with it checks nothing. While the file
- * POWER_SHADOW.hung exists, no sync returns.
+ * POWER_SHADOW.hung exists, no sync returns; with POWER_SHADOW.slow, each takes half a second.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -132,6 +132,8 @@ static void synced(int fd) {
   char hung[PATH_MAX];
   snprintf(hung, sizeof hung, "%s.hung", shadow);
   while (access(hung, F_OK) == 0) usleep(50000);
+  snprintf(hung, sizeof hung, "%s.slow", shadow);
+  if (access(hung, F_OK) == 0) usleep(500000);
   struct stat st;
   if (fstat(fd, &st) != 0) return;
   REAL(int, open, const char *, int, ...);

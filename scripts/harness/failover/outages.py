@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Iterator
 
-from .. import command, network
+from .. import command, network, power
 from ..cluster import Cluster, introduce
 from ..migrating.single_writer import print_problems
 from ..network import RAFT, CabledNode
@@ -24,7 +24,8 @@ from .workloads import WORKLOADS
 # Members by their places: the primary, another server, and the third member. The first cannot call the second.
 LINKS = ["".join(pair) for pair in itertools.permutations("PST", 2)]
 CUTS = [",".join(cut) for size in range(1, len(LINKS) + 1) for cut in itertools.combinations(LINKS, size)]
-OTHERS = ["disk", "standby-disk", "lock", "application"]
+DISKS = {"disk": "hung", "slow-disk": "slow"}
+OTHERS = [*DISKS, "standby-disk", "lock", "application"]
 WATCHED = 12  # seconds, in which all reactions to a fault begin
 START = 3  # seconds for the application's start
 LIMIT = 10 + START
@@ -67,9 +68,9 @@ def cut_links(places: Places, cut: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def hung_disk(machine: Machine) -> Iterator[None]:
-    """No sync returns; see power.c."""
-    flag = Path(machine.disk.shadow + ".hung")
+def hung_disk(machine: Machine, how: str = "hung") -> Iterator[None]:
+    """No sync returns, or each is slow; see power.c."""
+    flag = Path(f"{machine.disk.shadow}.{how}")
     flag.touch()
     try:
         yield
@@ -120,8 +121,8 @@ class Outages(Campaign):
 
     @staticmethod
     def _suffering(fault: str, places: Places) -> contextlib.AbstractContextManager[None]:
-        if fault in ("disk", "standby-disk"):
-            return hung_disk(places.primary if fault == "disk" else places.standby)
+        if fault in (*DISKS, "standby-disk"):
+            return hung_disk(places.primary if fault in DISKS else places.standby, DISKS.get(fault, "hung"))
         if fault == "lock":
             return locked_standby(places)
         return hung_application(places.primary) if fault == "application" else cut_links(places, fault)
@@ -155,17 +156,38 @@ def _replicates(node: Machine, seconds: float) -> bool:
         return False
 
 
-def all_writers(cuts: list[str], home: Path) -> list[str]:
+def _sick_leader(nodes: list[Machine], fault: str) -> None:
+    """The leader of the order log has to give that role up, and to say why."""
+    sick = nodes[wait(lambda: nodes[0].leaders()[0], "a leader") - 1]
+    healthy = [node for node in nodes if node is not sick]
+    with hung_disk(sick, DISKS[fault]):
+        begun = time.monotonic()
+        for node in healthy:
+            with contextlib.closing(node.connect()) as db:
+                db.execute("INSERT INTO sick DEFAULT VALUES")
+        wait(lambda: healthy[0].leaders()[0] not in (0, sick.number), "another leader")
+        wait(lambda: all(_replicates(node, LIMIT) for node in healthy), "the healthy nodes to replicate")
+        print(f"{fault:<20}{time.monotonic() - begun:>8.1f}", flush=True)
+        command.expect("the sick node", str(sick.status().get("reasons" if fault == "disk" else "warnings")),
+                       "the disk of its Raft logs")
+    wait(lambda: all(node.ready() and node.barrier(5) for node in nodes), "every node to catch up")
+
+
+def all_writers(faults: list[str], home: Path) -> list[str]:
     """The commits of each node that has a link must reach a majority. Returns the problems."""
     nodes = [Machine(number, str(home / f"n{number}")) for number in (1, 2, 3)]
     introduce(nodes)
     places, secret, problems = Places(*nodes), os.urandom(24).hex(), []
+    cuts, preloaded = [it for it in faults if it not in OTHERS and whole_links(it)], power.library(str(home))
     with contextlib.ExitStack() as stack:
         for node in nodes:
-            node.create("CREATE TABLE t(id INTEGER PRIMARY KEY)")
+            node.create("CREATE TABLE t(id INTEGER PRIMARY KEY); CREATE TABLE sick(id INTEGER PRIMARY KEY)")
+            node.disk = power.Disk(node.home, preloaded)
             node.variables["MARMOT_CLUSTER_SECRET"] = secret
             stack.enter_context(node)
         Cluster(nodes).start()
+        for fault in filter(DISKS.get, faults):
+            _sick_leader(nodes, fault)
         for cut in cuts:
             with cut_links(places, cut):
                 begun = time.monotonic()
@@ -200,7 +222,7 @@ Needs root, iproute2, nftables and a C compiler. Exit code 0: no problem was fou
     parser.add_argument("faults", nargs="*", metavar="FAULT", help=f"all {len(OTHERS + CUTS)} by default")
     parser.add_argument("--witness", action="store_true", help="two servers and a witness, not three servers")
     parser.add_argument("--all-writers", action="store_true",
-                        help="no primary and no application: the time until commits reach a majority, for cut links")
+                        help="no primary and no application: commits must reach a majority despite links and disks")
     parser.add_argument("--busy", type=float, metavar="MINUTES",
                         help="instead of faults, keep all processors busy; the primary must stay")
     parser.add_argument("--spinners", type=int, default=2 * (os.cpu_count() or 1), metavar="N",
@@ -221,7 +243,7 @@ def main() -> None:
         workload.driver.install(Path(home))
         network.isolate()
         if chosen.all_writers:
-            problems = all_writers([it for it in faults if it not in OTHERS and whole_links(it)], Path(home))
+            problems = all_writers(faults, Path(home))
             print_problems(problems, home)
             if problems:
                 sys.exit(f"failed; files and logs: {home}")

@@ -57,8 +57,15 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
     return Optional.empty();
   }
 
-  /** Whether to sync a small file each second, so that a disk that hangs is noticed at once. */
-  default void probeDisk(boolean on) {}
+  /** Present while this node's disk completes no synced write. */
+  default Optional<String> diskFault() {
+    return Optional.empty();
+  }
+
+  /** Present while that disk is much slower than another server's. */
+  default Optional<String> diskWarning() {
+    return Optional.empty();
+  }
 
   /** This node should lead the order log, if it is near and the operator has chosen no other. */
   default void preferLeader(Optional<NodeId> node) {}

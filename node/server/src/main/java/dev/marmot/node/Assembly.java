@@ -355,6 +355,7 @@ final class Assembly {
     return new ArrayList<>(
         List.of(
             node.raft()::shortage,
+            node.raft()::diskFault,
             node.replicator().hold()::state,
             node.replicator().breaker()::state,
             node.store().schema()::state));
@@ -384,6 +385,7 @@ final class Assembly {
                 opened.availability().warnings(),
                 unprotected.warnings(),
                 search.warnings(),
+                NodeHealth.machineWarnings(node.raft()),
                 schema.warnings(),
                 keys.warnings(),
                 node.store().kept().archiveWarnings(),

@@ -7,17 +7,28 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Notices a disk that neither completes nor fails a synced write. Thread-safe. */
+/**
+ * Times a small synced write, and notices a disk that neither completes nor fails it. Thread-safe.
+ */
 final class DiskProbe {
   private static final Logger logger = LoggerFactory.getLogger(DiskProbe.class);
   private static final Duration STALL = Duration.ofSeconds(4);
 
+  private static final int SAMPLES = 3;
+
   private final Path file;
   private final Executor thread;
-  private volatile boolean enabled;
+
+  /** The milliseconds of the last writes. */
+  private final AtomicIntegerArray recent = new AtomicIntegerArray(SAMPLES);
+
+  private int writes;
   private volatile boolean writing;
   private volatile long begunNanos;
 
@@ -29,13 +40,9 @@ final class DiskProbe {
     this.thread = thread;
   }
 
-  void enable(boolean on) {
-    enabled = on;
-  }
-
   /** Begins a write, unless the last one is still under way. */
   void begin() {
-    if (enabled && !writing) {
+    if (!writing) {
       begunNanos = System.nanoTime();
       writing = true;
       thread.execute(this::write);
@@ -51,8 +58,16 @@ final class DiskProbe {
       // The disk answers. The logs and the database report such errors themselves.
       logger.atDebug().setCause(e).log("probing the disk failed");
     } finally {
+      recent.set(
+          Math.floorMod(writes++, SAMPLES),
+          (int) TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos));
       writing = false;
     }
+  }
+
+  /** The fastest of the last writes, so that one slow write does not count. */
+  int syncMillis() {
+    return IntStream.range(0, SAMPLES).map(recent::get).min().orElseThrow();
   }
 
   boolean isStalled() {

@@ -12,8 +12,13 @@ import java.util.Optional;
  *
  * @param replies of the other voters that have answered
  * @param stalled whether this node's disk does not answer
+ * @param syncMillis what that disk has lately taken for a synced write
  */
-record LinkView(NodeId self, Map<NodeId, AliveReply> replies, boolean stalled) {
+record LinkView(NodeId self, Map<NodeId, AliveReply> replies, boolean stalled, int syncMillis) {
+  // A disk is slow beyond so many milliseconds, if it takes so many times as long as another one.
+  private static final int SLOW_MILLIS = 200;
+  private static final long SLOW_FACTOR = 10;
+
   LinkView {
     replies = Map.copyOf(replies);
   }
@@ -27,9 +32,17 @@ record LinkView(NodeId self, Map<NodeId, AliveReply> replies, boolean stalled) {
         .toList();
   }
 
+  /** Whether another server has a much faster disk. Each commit waits for that of its leader. */
+  boolean isSlow() {
+    return syncMillis > SLOW_MILLIS
+        && replies.values().stream()
+            .filter(it -> it.hasSyncMillis() && it.getLinks() > 0 && it.getMayLead())
+            .anyMatch(it -> syncMillis > SLOW_FACTOR * it.getSyncMillis());
+  }
+
   /** How many voters this node could serve as a leader, besides itself. */
   int links() {
-    return stalled ? 0 : linked().size();
+    return stalled || isSlow() ? 0 : linked().size();
   }
 
   /**

@@ -49,15 +49,25 @@ final class LinkWatch {
     this.logs = logs;
     this.disk = disk;
     this.timer = timer;
-    this.view = new LinkView(logs.self(), Map.of(), false);
+    this.view = new LinkView(logs.self(), Map.of(), false, 0);
   }
 
   void start() {
     JobThread.repeat(timer, "watching the links", EVERY, EVERY, this::ask);
   }
 
-  DiskProbe disk() {
-    return disk;
+  Optional<String> diskFault() {
+    return Optional.of("the disk of its Raft logs does not answer; check that disk")
+        .filter(why -> disk.isStalled());
+  }
+
+  Optional<String> diskWarning() {
+    return Optional.of(view)
+        .filter(LinkView::isSlow)
+        .map(
+            now ->
+                "the disk of its Raft logs takes %,d ms for a sync, so faster servers lead them; check that disk"
+                    .formatted(now.syncMillis()));
   }
 
   private void ask() {
@@ -77,7 +87,8 @@ final class LinkWatch {
                                 .thenAccept(reply -> replies.put(node, reply)))
                     .toArray(CompletableFuture<?>[]::new))
             .whenCompleteAsync(
-                (all, silent) -> judge(new LinkView(logs.self(), replies, disk.isStalled())),
+                (all, silent) ->
+                    judge(new LinkView(logs.self(), replies, disk.isStalled(), disk.syncMillis())),
                 timer);
   }
 
@@ -103,8 +114,8 @@ final class LinkWatch {
                         .addKeyValue("to", to)
                         .addKeyValue("outcome", error == null ? "done" : error)
                         .log(
-                            view.stalled()
-                                ? "giving up the leadership: the disk does not answer"
+                            view.stalled() || view.isSlow()
+                                ? "giving up the leadership: the disk is slow or does not answer"
                                 : "giving up the leadership: a link to a member is broken"));
   }
 
@@ -123,6 +134,7 @@ final class LinkWatch {
     now.replies().keySet().forEach(node -> reply.addReaches(node.value()));
     return reply
         .setLinks(now.links())
+        .setSyncMillis(now.syncMillis())
         .setKnowsLeaders(knowsLeaders())
         .setMayLead(reply.getMayLead() && !isOutdone())
         .build();

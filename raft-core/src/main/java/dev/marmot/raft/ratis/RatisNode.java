@@ -218,8 +218,13 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
-  public void probeDisk(boolean on) {
-    Optional.ofNullable(running).ifPresent(now -> now.links().disk().enable(on));
+  public Optional<String> diskFault() {
+    return Optional.ofNullable(running).flatMap(now -> now.links().diskFault());
+  }
+
+  @Override
+  public Optional<String> diskWarning() {
+    return Optional.ofNullable(running).flatMap(now -> now.links().diskWarning());
   }
 
   @Override

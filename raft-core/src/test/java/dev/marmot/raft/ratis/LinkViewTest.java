@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Where leaders go among three voters, of which the third may be a witness. */
 class LinkViewTest {
@@ -44,7 +46,9 @@ class LinkViewTest {
                 .setWitness(isWitness)
                 .build());
       }
-      return new LinkView(new NodeId(node), replies, node == stalled).better().map(NodeId::value);
+      return new LinkView(new NodeId(node), replies, node == stalled, 0)
+          .better()
+          .map(NodeId::value);
     }
   }
 
@@ -91,5 +95,23 @@ class LinkViewTest {
             .isEqualTo(callsALinkedNode ? most : network.links(node));
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"600, 5, true", "150, 1, false", "600, 100, false"})
+  void aSlowDisk_handsOverOnlyToAMuchFasterOne(int own, int other, boolean handsOver) {
+    AliveReply reply =
+        AliveReply.newBuilder()
+            .addReaches(1)
+            .setLinks(1)
+            .setMayLead(true)
+            .setSyncMillis(other)
+            .build();
+
+    assertThat(
+            new LinkView(new NodeId(1), Map.of(new NodeId(2), reply), false, own)
+                .better()
+                .isPresent())
+        .isEqualTo(handsOver);
   }
 }

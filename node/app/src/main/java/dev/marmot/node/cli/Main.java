@@ -2,6 +2,7 @@ package dev.marmot.node.cli;
 
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import dev.marmot.node.Node;
+import dev.marmot.node.runtime.ReplacedJava;
 import dev.marmot.node.start.Version;
 import java.security.Security;
 import java.util.LinkedHashMap;
@@ -86,6 +87,7 @@ public final class Main implements Runnable {
 
   /** Runs one command and ends the process with its exit code. */
   public static void main(String[] args) {
+    ReplacedJava.keepStartingProcesses();
     // gRPC logs through java.util.logging: everything goes where our own log goes.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();

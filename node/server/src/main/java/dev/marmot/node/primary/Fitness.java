@@ -46,6 +46,12 @@ final class Fitness {
     return replica.fault().or(raft::shortage).or(raft::handicap);
   }
 
+  /** Whether the order log has a leader, and nothing keeps this node from using it. */
+  boolean reachesMajority() {
+    return fault().or(raft::diskFault).isEmpty()
+        && raft.status().stream().limit(1).anyMatch(log -> log.leader().isPresent());
+  }
+
   /** What makes a primary hand over. */
   Optional<String> ineligibility(Set<Integer> voters) {
     if (candidacy == Candidacy.NEVER) {

@@ -312,6 +312,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   }
 
   @Override
+  public boolean reachesMajority() {
+    return role.fitness.reachesMajority();
+  }
+
+  @Override
   public Receipt begin() {
     return replica.begin()::get;
   }

@@ -103,7 +103,7 @@ final class RoleKeeper implements AutoCloseable {
 
   private long step() {
     WriterTerm term = term();
-    raft.probeDisk(term.hasPrimary());
+
     raft.preferLeader(view.primary());
     Set<Integer> voters = fitness.voters();
     boolean sound = fitness.fault().or(replica::stall).isEmpty();

@@ -35,6 +35,11 @@ public interface WriteAccess {
   /** Call before the application sees a request. */
   Receipt begin();
 
+  /** Whether this node can get commits to a majority, as far as it knows without trying. */
+  default boolean reachesMajority() {
+    return true;
+  }
+
   /** Rises while confirmations wait behind a large change that is advancing. */
   default long progress() {
     return 0;

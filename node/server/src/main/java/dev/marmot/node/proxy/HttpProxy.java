@@ -182,7 +182,8 @@ public final class HttpProxy implements AutoCloseable {
                     .setStatusCode(reaches ? OK : ProxyFault.UNAVAILABLE)
                     .putHeader("Content-Type", "text/plain")
                     .putHeader("Cache-Control", "no-store")
-                    .end(reaches ? "ready\n" : "this node does not reach a primary\n"))
+                    .end(
+                        reaches ? "ready\n" : "this node does not reach a primary or a majority\n"))
         .onComplete(done -> connections.end(request.connection()));
   }
 

@@ -84,7 +84,10 @@ final class Router {
   Future<Boolean> reachesWriter() {
     View view = access.view();
     if (stopping || view.role() != WriterRole.STANDBY) {
-      return Future.succeededFuture(!stopping && application.isWriter());
+      return Future.succeededFuture(
+          !stopping
+              && application.isWriter()
+              && (view.role() == WriterRole.PRIMARY || access.reachesMajority()));
     }
     return view.primary().map(forwarder::isWriter).orElseGet(() -> Future.succeededFuture(false));
   }

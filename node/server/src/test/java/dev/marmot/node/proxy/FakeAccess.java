@@ -23,6 +23,7 @@ final class FakeAccess implements WriteAccess {
   final List<Supplier<? extends CompletionStage<?>>> steps = new CopyOnWriteArrayList<>();
   final BlockingQueue<CompletableFuture<Long>> confirmations = new LinkedBlockingQueue<>();
   final BlockingQueue<CompletableFuture<Long>> positionWaits = new LinkedBlockingQueue<>();
+  volatile boolean reachesMajority = true;
   volatile boolean confirmsAtOnce = true;
   volatile LongSupplier progress = () -> 0;
   private volatile View view = new View(WriterRole.WRITER, Optional.empty(), 0, true, true);
@@ -36,6 +37,11 @@ final class FakeAccess implements WriteAccess {
             serving,
             true);
     watchers.forEach(Runnable::run);
+  }
+
+  @Override
+  public boolean reachesMajority() {
+    return reachesMajority;
   }
 
   @Override

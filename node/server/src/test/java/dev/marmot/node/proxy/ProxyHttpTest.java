@@ -338,6 +338,15 @@ class ProxyHttpTest {
   }
 
   @Test
+  void probe_failsOnAWriterThatIsCutOff() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    String probe = "GET /.marmot/ready HTTP/1.1\nHost: a\n\n";
+    assertThat(node.request(probe).message()).startsWith("HTTP/1.1 200");
+    node.access.reachesMajority = false;
+    assertThat(node.request(probe).message()).startsWith("HTTP/1.1 503");
+  }
+
+  @Test
   void interimResponses_areDropped() throws Exception {
     Proxied node = nodes.add(Map.of());
     HttpSocket client = node.request(GET);

@@ -87,6 +87,7 @@ public final class MemberHealth {
     }
     logs.forEach(one -> one.trouble().ifPresent(reasons::add));
     raft.shortage().ifPresent(reasons::add);
+    raft.diskFault().ifPresent(reasons::add);
     obstacles.forEach(obstacle -> obstacle.get().ifPresent(reasons::add));
     reasons.addAll(data.obstacles());
     if (!everReady) {
@@ -102,7 +103,11 @@ public final class MemberHealth {
     return new Readiness(
         reasons.isEmpty(),
         reasons,
-        Stream.of(data.warnings(), noted, config.warnings(Instant.now()))
+        Stream.of(
+                data.warnings(),
+                NodeHealth.machineWarnings(raft),
+                noted,
+                config.warnings(Instant.now()))
             .flatMap(Collection::stream)
             .toList());
   }

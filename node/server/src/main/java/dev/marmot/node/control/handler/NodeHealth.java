@@ -5,6 +5,7 @@ import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.origin.Origin.Progress;
+import dev.marmot.node.runtime.ReplacedJava;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogStatus;
@@ -240,6 +241,11 @@ public final class NodeHealth implements AutoCloseable {
               peer -> names.add(member.id() + " at " + member.address() + ": " + peer.reason()));
     }
     return names;
+  }
+
+  /** What any kind of node says about its disk and its Java. */
+  public static List<String> machineWarnings(RaftNode raft) {
+    return Stream.concat(raft.diskWarning().stream(), ReplacedJava.warning().stream()).toList();
   }
 
   /** Why this node does not replicate; empty when it does. */
