@@ -1,6 +1,7 @@
 package dev.marmot.node.control;
 
 import com.google.protobuf.Message;
+import dev.marmot.node.trust.Role;
 import dev.marmot.proto.v1.ControlGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
@@ -19,12 +20,14 @@ final class PaneCalls {
   private final Executor pool;
 
   private final Optional<Audit> audit;
+  private final Role role;
 
   PaneCalls(ControlPlane plane, Executor pool) {
-    this(plane, pool, Optional.empty());
+    this(plane, pool, Optional.empty(), Role.VIEWER);
   }
 
-  private PaneCalls(ControlPlane plane, Executor pool, Optional<Audit> audit) {
+  private PaneCalls(ControlPlane plane, Executor pool, Optional<Audit> audit, Role role) {
+    this.role = role;
     this.audit = audit;
     this.plane = plane;
     this.pool = pool;
@@ -35,8 +38,8 @@ final class PaneCalls {
   }
 
   /** The same for somebody, whose changes are written into the audit log. */
-  PaneCalls of(Audit who) {
-    return new PaneCalls(plane, pool, Optional.of(who));
+  PaneCalls of(Audit who, Role allowed) {
+    return new PaneCalls(plane, pool, Optional.of(who), allowed);
   }
 
   <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -59,7 +62,8 @@ final class PaneCalls {
   }
 
   private <Q, R> CompletionStage<R> ask(MethodDescriptor<Q, R> method, Q request) {
-    return onPool(node -> node.call(method, request)).thenCompose(Function.identity());
+    return onPool(node -> node.call(method, Permissions.limit(method, request, role)))
+        .thenCompose(Function.identity());
   }
 
   <T> CompletionStage<T> onPool(Function<ControlPlane, T> question) {

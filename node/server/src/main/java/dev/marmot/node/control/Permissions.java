@@ -1,6 +1,7 @@
 package dev.marmot.node.control;
 
 import dev.marmot.node.trust.Role;
+import dev.marmot.proto.v1.ApplicationRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
@@ -66,6 +67,14 @@ final class Permissions {
       calls.put("/" + method.getFullMethodName(), call.name());
     }
     return Map.copyOf(calls);
+  }
+
+  /** Keeps a request from doing what another call would refuse to this role. */
+  static <Q> Q limit(MethodDescriptor<Q, ?> method, Q request, Role role) {
+    return request instanceof ApplicationRequest restart && !role.includes(Role.ADMIN)
+        ? method.parseRequest(
+            restart.toBuilder().setKeepStopped(true).build().toByteString().newInput())
+        : request;
   }
 
   /** The least role that is answered at a path of HTTP or gRPC. */

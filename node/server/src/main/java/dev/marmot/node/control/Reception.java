@@ -106,7 +106,7 @@ final class Reception {
     }
     connections.admitted(request);
     request.resume();
-    PaneCalls his = calls.of(new Audit(visitor.name(), caller.remote()));
+    PaneCalls his = calls.of(new Audit(visitor.name(), caller.remote()), visitor.role());
     if (isGrpc(request)) {
       GrpcIoServer grpc =
           GrpcIoServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MOST_BODY_BYTES));

@@ -72,7 +72,9 @@ public final class ApplicationControl implements AutoCloseable {
         .on(
             ControlGrpc.getStartApplicationMethod(),
             request -> answer(() -> start(request.getForce())))
-        .on(ControlGrpc.getRestartApplicationMethod(), request -> answer(this::restart))
+        .on(
+            ControlGrpc.getRestartApplicationMethod(),
+            request -> answer(() -> restart(request.getKeepStopped())))
         .atOnce(ControlGrpc.getApplicationLogsMethod(), this::logs);
   }
 
@@ -93,11 +95,22 @@ public final class ApplicationControl implements AutoCloseable {
     return halt();
   }
 
-  private List<String> restart() {
+  /**
+   * @param keepStopped whether an admin's stop or a restore holds, also one that begins meanwhile
+   */
+  private List<String> restart(boolean keepStopped) {
     var unused = maintenance.read();
     requireSupervisor();
+    if (keepStopped && maintenance.refuses()) {
+      throw new ControlException(
+          Kind.FORBIDDEN,
+          "cannot restart the application: it is stopped for maintenance or a restore; an admin starts it with `marmot app start`");
+    }
     List<String> warnings = halt();
-    return Stream.concat(warnings.stream(), start(false).stream()).distinct().toList();
+    return Stream.concat(
+            warnings.stream(), (keepStopped ? awaitStart(reports()) : start(false)).stream())
+        .distinct()
+        .toList();
   }
 
   private List<String> start(boolean force) {
@@ -114,6 +127,10 @@ public final class ApplicationControl implements AutoCloseable {
       requireSupervisor();
     }
     maintenance.setStopped(false);
+    return awaitStart(reports);
+  }
+
+  private List<String> awaitStart(Map<NodeId, ApplicationReport> reports) {
     if (!awaitHealthy()) {
       throw new ControlException(
           Kind.FAILED,

@@ -8,15 +8,21 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /** The certificates by which this node and the others recognise each other. Thread-safe. */
 public final class NodeTls implements Trust.Tls {
-  /** The calls that give data, or command a server. */
-  private static final Pattern OF_SERVERS =
-      Pattern.compile(
-          "(snapshot|verify|conflict|directory|application).*|proxy|schema|primary-order|accept-removals|undo-restore|rotate-ca");
+  /** All that a witness may call. None gives data, or commands the application. */
+  private static final Set<String> OF_WITNESSES =
+      Stream.of(
+              "raft-append raft-vote raft-stand raft-floor raft-rest floor log-needs", // its logs
+              "hello heard alive leading addresses roll-call content describe join", // its start
+              "transfer pin drain rebalance prepare activate lease") // its control API
+          .flatMap(group -> Stream.of(group.split(" ")))
+          .collect(Collectors.toUnmodifiableSet());
 
   private final NodeName name;
   private final Watched<Loaded> files;
@@ -73,7 +79,7 @@ public final class NodeTls implements Trust.Tls {
 
   @Override
   public boolean allows(X509Certificate[] chain, String method) {
-    return !OF_SERVERS.matcher(method).matches() || !NodeName.isWitness(chain[0]);
+    return OF_WITNESSES.contains(method) || !NodeName.isWitness(chain[0]);
   }
 
   /**
