@@ -19,6 +19,7 @@ RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("rub
 MEDIAWIKI = [Debian("mediawiki", "test -d /usr/share/mediawiki"), Debian("php-sqlite3", "php -m | grep -q pdo_sqlite")]
 DOKUWIKI = [Debian("nginx", "test -x /usr/sbin/nginx"), Debian("php-fpm", "ls /usr/sbin/php-fpm*"),
             Debian("dokuwiki", "test -d /usr/share/dokuwiki")]
+SQLCIPHER = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER, importable=True)]
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
@@ -63,10 +64,10 @@ CHECKS = (
           "mvn -B verify", BUILD,
           [Run(CI, 300)]),
     Check("tests", 'the Java tests with the tag "ci", which take longer or need other programs',
-          "mvn -B verify -Pci", [*CLUSTER, program("sqlcipher")],
+          "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER],
           [Run(CI, 540)]),
     Check("slow", 'the Java tests with the tag "slow"',
-          "mvn -B test -Pslow", CLUSTER,
+          "mvn -B test -Pslow", [*CLUSTER, *SQLCIPHER],
           [Run(EXTENDED, 1080)]),
     # After verify, the phase test would compile again: modules then depend on folders, not on jars.
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
@@ -106,20 +107,21 @@ CHECKS = (
           harness("failover.operations"), CLUSTER,
           [Run(CI, 80, "membership restarts backups --seed 1"), Run(CAMPAIGNS, 900)]),
     Check("directory-rules", "the simulation of a directory fails without each of its rules",
-          "mvn -B package -pl node/directory -am -Dtest=DirectorySimulationTest,ChangedPagesTest", BUILD,
+          "mvn -B package -pl node/directory -am -Dtest=DirectorySimulationTest,ChangedPagesTest", [*BUILD, *SQLCIPHER],
           [Run(EXTENDED, 180)]),
     Check("cuts", "each cut under constant writes is a state that a crash could leave",
           "scripts/simulate --cuts", [*CLUSTER, program("sqlcipher")],
           [Run(CAMPAIGNS, 1860, "--minutes 30")]),
     Check("pages", "the pages that journals and logs name are all that a full comparison finds",
-          "scripts/simulate --pages", CLUSTER,
+          "scripts/simulate --pages", [*CLUSTER, *SQLCIPHER],
           [Run(CAMPAIGNS, 1860, "--minutes 30")]),
     Check("large-directories", "Django and Fossil with databases of 2 GiB; a cluster from 20 GiB of files",
           harness("directories.main"), [*CLUSTER, VENV, program("fossil")],
           [Run(CAMPAIGNS, 900)]),
     Check("outages", "service returns after cut links, hung disks, locked files and hung applications",
           harness("failover.outages"), [*CLUSTER, *TOOLCHAINS, IP, program("nft", "nftables")],
-          [Run(EXTENDED, 120, "PS,SP disk lock"), Run(CAMPAIGNS, 1800), Run(CAMPAIGNS, 1800, "--witness"),
+          [Run(EXTENDED, 120, "PS,SP disk lock"), Run(EXTENDED, 50, "--all-writers disk slow-disk"),
+           Run(CAMPAIGNS, 1800), Run(CAMPAIGNS, 1800, "--witness"),
            Run(CAMPAIGNS, 1860, "--busy 30"), Run(CAMPAIGNS, 420, "--all-writers")]),
     Check("first-start", "Synapse and Prefect migrate an empty database behind the proxy",
           harness("failover.first_start"), [*CLUSTER, VENV, IP],
@@ -153,6 +155,11 @@ CHECKS = (
           [*CLUSTER, IP, *DOKUWIKI, *map(program, ("caddy", "keepalived", "fossil", "podman", "crun")),
            program("systemd-nspawn", "systemd-container"), program("busybox", "busybox-static")],
           [Run(EXTENDED, 600)]),
+    Check("services", "two clusters of the Debian package through a kill, an upgrade and a reboot, with real systemd",
+          harness("hosting.services"),
+          [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), Java25(),
+           program("systemd-nspawn", "systemd-container")],
+          [Run(EXTENDED, 300)]),
     Check("streams", "the proxy holds 10,000 idle streams in the default heap, and refuses more",
           harness("hosting.streams"), CLUSTER,
           [Run(EXTENDED, 120)]),

@@ -69,6 +69,11 @@ class Machine(network.CabledNode):
         os.kill(self._init()[0], signal.SIGKILL)
         self.process.wait()
 
+    def power_off(self) -> None:
+        """Shuts it down in order."""
+        os.kill(self._init()[0], signal.SIGRTMIN + 4)  # see systemd(1)
+        self.process.wait(240)
+
     def do(self, script: str, code: int = 0) -> str:
         """The output of root's commands, which must end with this exit code."""
         done = subprocess.run(

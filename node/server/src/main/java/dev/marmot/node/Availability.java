@@ -250,9 +250,8 @@ final class Availability implements Served {
 
   /** Call before the proxy starts: it must finish its requests before the application stops. */
   private void supervise(ExecConfig exec, Primaries primaries, Meters meters) {
-    String variable = config.replicatesDirectory() ? "MARMOT_DATA_DIR" : "MARMOT_DB_PATH";
-    ApplicationCommand command =
-        new ApplicationCommand(exec, config.self(), Map.of(variable, config.database().toString()));
+    ApplicationCommand command = new ApplicationCommand(exec, config);
+    command.stopAbandoned();
     Supervisor supervisor =
         parts.add(
             new Supervisor(

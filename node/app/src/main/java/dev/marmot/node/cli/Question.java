@@ -42,8 +42,8 @@ record Question(Environment environment) {
         environment.err().println();
         return;
       }
-      Thread.sleep(
-          POLL_MILLIS); // a read cannot be cancelled, and would take the application's input
+      // A read cannot be cancelled, and would take the application's input.
+      Thread.sleep(POLL_MILLIS);
     }
     requireYes(readLine());
   }

@@ -336,9 +336,7 @@ final class ServerSetup {
    * @param next what the operator reads once it is ready
    */
   void start(List<String> next) throws IOException, InterruptedException {
-    if (service.isPresent()) {
-      service.get().install(options);
-    }
+    boolean newSecrets = service.isPresent() && service.get().install(options);
     if (flags.noStart) {
       environment
           .out()
@@ -347,6 +345,7 @@ final class ServerSetup {
       next.forEach(environment.out()::println);
       return;
     }
-    new StartProgress(environment, options, next).start(state, service, !options.equals(stored));
+    new StartProgress(environment, options, next)
+        .start(state, service, newSecrets || !options.equals(stored));
   }
 }

@@ -26,7 +26,8 @@ final class ServiceCommand implements Callable<Integer> {
 
   static CommandLine line(Environment environment) {
     return CommandGroup.of("Manages the unit of init or join with --service.")
-        .addSubcommand("remove", new ServiceCommand(environment));
+        .addSubcommand("remove", new ServiceCommand(environment))
+        .addSubcommand("stopped", new StoppedCommand(environment));
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.node.text.TextFiles;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
@@ -174,8 +176,7 @@ record SystemdService(
   }
 
   /**
-   * Stops it, and deletes its unit. Overrides of {@code systemctl edit} stay, since they may have
-   * credentials.
+   * Stops it, and deletes its unit. Its secrets and the overrides of {@code systemctl edit} stay.
    */
   void remove() throws IOException {
     var unused = systemctl("disable", "--now", unit + SUFFIX);
@@ -228,7 +229,8 @@ record SystemdService(
     }
   }
 
-  void install(Map<String, String> options) throws IOException {
+  /** Returns whether its secrets have changed. */
+  boolean install(Map<String, String> options) throws IOException {
     try (Stream<Path> files = Files.list(state.path())) {
       for (Path file : files.filter(StateDirectory::isOwn).toList()) {
         assign(file);
@@ -237,6 +239,9 @@ record SystemdService(
     assign(state.path());
     Map<String, String> variables = new HashMap<>(environment.variables());
     variables.keySet().retainAll(Set.of("PATH", "JAVA_HOME", "MARMOT_JAVA_OPTS"));
+    environment
+        .variable(ApplicationCommand.GIVEN_PATH)
+        .ifPresent(path -> variables.put("PATH", path));
     StateDirectory.write(
         file(),
         new SystemdUnit(
@@ -244,7 +249,8 @@ record SystemdService(
                 state,
                 owner.map(UserPrincipal::getName),
                 Path.of("").toAbsolutePath(),
-                variables)
+                variables,
+                secrets().file())
             .text(options));
     Files.setPosixFilePermissions(file(), PosixFilePermissions.fromString("rw-r--r--"));
     environment
@@ -252,6 +258,29 @@ record SystemdService(
         .printf(
             "Wrote %s%s. Its log: %s%n",
             file(), owner.map(user -> " for user " + user.getName()).orElse(""), logCommand());
+    return keepSecrets(options);
+  }
+
+  private boolean keepSecrets(Map<String, String> options) throws IOException {
+    SortedMap<String, String> given = ServiceSecrets.select(environment.variables(), options);
+    if (given.isEmpty() && !ServiceSecrets.hasRemoteStore(options)) {
+      return false;
+    }
+    boolean changed = secrets().add(given);
+    environment
+        .out()
+        .println(
+            given.isEmpty()
+                ? "It reads the store's credentials, such as MARMOT_STORE_PASSWORD, from %s."
+                    .formatted(secrets().file())
+                : "It reads %s from %s, which other users cannot read."
+                    .formatted(String.join(", ", given.keySet()), secrets().file()));
+    return changed && !given.isEmpty();
+  }
+
+  /** In /etc/marmot, or in ~/.config/marmot. */
+  private ServiceSecrets secrets() {
+    return new ServiceSecrets(file().resolve("../../../marmot/" + unit + ".env").normalize());
   }
 
   String startCommand() {

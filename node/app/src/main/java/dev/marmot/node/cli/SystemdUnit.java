@@ -26,13 +26,15 @@ import java.util.stream.Stream;
  *
  * @param user empty for a user unit
  * @param directory the working directory, against which the command of {@code --exec} was typed
+ * @param secrets the file with the variables that other users must not read
  */
 record SystemdUnit(
     Path launcher,
     StateDirectory state,
     Optional<String> user,
     Path directory,
-    Map<String, String> variables) {
+    Map<String, String> variables,
+    Path secrets) {
   private static final String SANDBOX = "\n# The service shares";
   private static final int FIRST_OPEN_PORT = 1024;
   private static final int HANDOVER_SECONDS = 25;
@@ -54,6 +56,7 @@ record SystemdUnit(
     own.add(signature(state));
     new TreeMap<>(variables).forEach((name, value) -> own.add(variable(name, value)));
     own.add("ExecStart=" + quoted(launcher.toString()) + " run");
+    own.add("ExecStopPost=" + quoted("-" + launcher) + " service stopped");
     if (user.isPresent()) {
       own.add("EnvironmentFile=-/etc/marmot/environment");
       if (options.containsKey("data-dir")) {
@@ -71,12 +74,12 @@ record SystemdUnit(
                       || path.startsWith("/etc")) // ProtectSystem makes these read-only
           .forEach(path -> own.add("ReadWritePaths=" + quoted(path.toString())));
     }
-
+    own.add("EnvironmentFile=-" + escaped(secrets.toString()));
     return "# Written by `marmot init` or `marmot join`. Make changes with `systemctl edit`.\n"
         + template(packaged, options)
             .replaceFirst("TimeoutStopSec=[0-9]+", "TimeoutStopSec=" + stopSeconds(options))
             .replaceFirst(
-                "(?s)# Must be the owner.*?ExecStart=[^\n]*",
+                "(?s)# Must be the owner.*?ExecStopPost=[^\n]*",
                 Matcher.quoteReplacement(String.join("\n", own)));
   }
 

@@ -390,7 +390,11 @@ class SetupTest {
       assertThat(output.toString()).contains("admits only a witness");
       assertThat(join("b", limited, "--witness")).as("%s", output).isZero();
       assertThat(state("b").authorityKey()).doesNotExist();
-      assertThat(askForSnapshot("b")).contains("does not allow snapshot");
+      for (String method :
+          List.of(
+              "snapshot", "maintenance", "configure", "propose", "join-registry", "a-later-call")) {
+        assertThat(ask("b", method)).contains("does not allow " + method);
+      }
       assertThat(join("c", first.reveal(), path)).isZero();
       assertThat(askForSnapshot("c")).isEqualTo("answered");
 
@@ -409,12 +413,16 @@ class SetupTest {
   }
 
   private String askForSnapshot(String server) {
+    return ask(server, "snapshot");
+  }
+
+  private String ask(String server, String method) {
     NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state(server)), Map.of());
     try (PeerClient client =
         new PeerClient(
             config.self(), config.security().trust(), ports.raft(1).host(), ports.raft(1).port())) {
       return client
-          .call("snapshot", ByteString.EMPTY, Duration.ofSeconds(30))
+          .call(method, ByteString.EMPTY, Duration.ofSeconds(30))
           .handle((reply, failure) -> failure == null ? "answered" : Failures.reason(failure))
           .toCompletableFuture()
           .join();
@@ -488,18 +496,31 @@ class SetupTest {
         Map.of("exec-grace", "1m", "proxy", "0.0.0.0:80", "db-path", "/usr/local/shop/app.db");
     assertThat(
             new SystemdUnit(
-                    Path.of("/opt/my marmot"), state, Optional.of("shop"), directory, Map.of())
+                    Path.of("/opt/my marmot"),
+                    state,
+                    Optional.of("shop"),
+                    directory,
+                    Map.of(),
+                    Path.of("/etc/marmot/marmot.env"))
                 .text(options))
         .contains(
             "\nUser=shop\n",
             "ExecStart=\"/opt/my marmot\" run\n",
+            "ExecStopPost=\"-/opt/my marmot\" service stopped\n",
+            "EnvironmentFile=-/etc/marmot/marmot.env\n",
             "=/srv/100%% \\\"a\\\"\"\n",
             "\nAmbientCapabilities=",
             "ReadWritePaths=\"/usr/local/shop\"",
             "KillMode=mixed")
         .doesNotContain("Group=marmot", "MARMOT_CONFIG");
     assertThat(
-            new SystemdUnit(Path.of("/m"), state, Optional.empty(), directory, Map.of())
+            new SystemdUnit(
+                    Path.of("/m"),
+                    state,
+                    Optional.empty(),
+                    directory,
+                    Map.of(),
+                    Path.of("/etc/marmot/marmot.env"))
                 .text(options))
         .contains("WantedBy=default.target", "TimeoutStopSec=85", "KillMode=mixed")
         .doesNotContain("User=", "Capabilit");
@@ -509,13 +530,36 @@ class SetupTest {
   void unit_waitsForItsMounts_andHasASandboxOnlyWithoutAnApplication() throws IOException {
     SystemdUnit unit =
         new SystemdUnit(
-            Path.of("/m"), new StateDirectory(directory), Optional.of("shop"), directory, Map.of());
+            Path.of("/m"),
+            new StateDirectory(directory),
+            Optional.of("shop"),
+            directory,
+            Map.of(),
+            Path.of("/etc/marmot/marmot.env"));
     assertThat(unit.text(Map.of("exec", "nginx", "data-dir", "/mnt/my shop")))
         .containsSubsequence(
             "\nRequiresMountsFor=\"/mnt/my shop\"\n", "[Service]", "WantedBy=multi-user.target")
         .doesNotContain("Capabilit", "NoNewPrivileges", "Protect", "Private", "Restrict");
     assertThat(unit.text(Map.of("db-path", "/mnt/a.db")))
         .contains("RequiresMountsFor=\"/mnt\"", "\nNoNewPrivileges=yes");
+  }
+
+  @Test
+  void secrets_goIntoAPrivateFile_thatKeepsItsOtherLines() throws IOException {
+    Path file =
+        Files.writeString(directory.resolve("wiki.env"), "OWN=1\nMARMOT_STORE_PASSWORD=old\n");
+    Map<String, String> variables =
+        Map.of("MARMOT_STORE_PASSWORD", "a\"$b\\", "AWS_PROFILE", "p", "MARMOT_TOKEN", "t");
+    var secrets = ServiceSecrets.select(variables, Map.of("snapshot-store", "s3://b/p"));
+
+    assertThat(new ServiceSecrets(file).add(secrets)).isTrue();
+    assertThat(new ServiceSecrets(file).add(secrets)).isFalse();
+
+    assertThat(file)
+        .hasContent("OWN=1\nMARMOT_STORE_PASSWORD=\"a\\\"\\$b\\\\\"\nAWS_PROFILE=\"p\"");
+    assertThat(Files.getPosixFilePermissions(file)).hasSize(2);
+    assertThat(ServiceSecrets.select(variables, Map.of()))
+        .containsOnlyKeys("MARMOT_STORE_PASSWORD");
   }
 
   @Test

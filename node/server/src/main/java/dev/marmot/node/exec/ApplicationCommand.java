@@ -2,9 +2,11 @@ package dev.marmot.node.exec;
 
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.HealthConfig;
+import dev.marmot.node.config.NodeConfig;
 import dev.marmot.raft.NodeId;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,23 +16,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The command line of the application, and the environment in which it starts. Thread-safe. */
 public final class ApplicationCommand {
+  /** The PATH of root's command, where the launcher has changed its order. */
+  public static final String GIVEN_PATH = "MARMOT_GIVEN_PATH";
+
+  private static final Logger log = LoggerFactory.getLogger(ApplicationCommand.class);
   private static final List<String> TOOLS = List.of("bash", "setsid", "grep");
   private static final String STOP_SECONDS = "MARMOT_STOP_SECONDS";
 
   /**
    * Waits for the command on its input, so that nothing runs before the watchdog does. Then it
-   * undoes the launcher's umask and, where env can, the signal mask that the JVM leaves behind.
+   * undoes the launcher's umask and order of PATH and, where env can, the signal mask that the JVM
+   * leaves behind.
    */
   private static final String GATE =
       """
       IFS= read -r -d '' command || exit
       [[ -z $1 ]] || umask "$1"
-      set -- bash --norc -c "$command"
-      if env --default-signal true 2>/dev/null; then set -- env --default-signal "$@"; fi
+      given=${2:-$PATH}
+      set -- "$BASH" --norc -c "$command"
+      if env --default-signal true 2>/dev/null; then set -- "$(type -P env)" --default-signal "$@"; fi
+      PATH=$given
       exec "$@" </dev/null""";
 
   private final ExecConfig config;
@@ -39,21 +53,36 @@ public final class ApplicationCommand {
   private final Optional<Path> cgroup;
   private final ApplicationOutput output;
 
+  /** Has Marmot's process id and the term, from a start until the stop command has succeeded. */
+  private final Path stopDue;
+
   /**
    * Checks that this system can supervise an application.
    *
-   * @param variables tell the application where its data is
    * @throws IllegalStateException if it cannot
    */
-  public ApplicationCommand(ExecConfig config, NodeId self, Map<String, String> variables) {
-    this(config, self, variables, Cgroup.own());
+  public ApplicationCommand(ExecConfig config, NodeConfig node) {
+    this(
+        config,
+        node.self(),
+        Map.of(
+            node.replicatesDirectory() ? "MARMOT_DATA_DIR" : "MARMOT_DB_PATH",
+            node.database().toString()),
+        Cgroup.own(),
+        node.raft().directory().resolve("application-stop-due"));
   }
 
   /**
+   * @param variables tell the application where its data is
    * @param cgroup below which each run gets its own; empty to use a subreaper
    */
   ApplicationCommand(
-      ExecConfig config, NodeId self, Map<String, String> variables, Optional<Path> cgroup) {
+      ExecConfig config,
+      NodeId self,
+      Map<String, String> variables,
+      Optional<Path> cgroup,
+      Path stopDue) {
+    this.stopDue = stopDue;
     this.cgroup = cgroup;
     this.output = new ApplicationOutput(self);
     this.config = config;
@@ -98,9 +127,16 @@ public final class ApplicationCommand {
    */
   ProcessSet startGate(long term, Map<String, String> marker)
       throws IOException, InterruptedException {
+    if (config.stop().isPresent()) {
+      Files.writeString(stopDue, ProcessHandle.current().pid() + " " + term);
+    }
     Optional<ProcessSet> confined =
-        cgroup.isPresent() ? Cgroup.start(cgroup.get(), gate(term, marker)) : Optional.empty();
-    return confined.isPresent() ? confined.get() : ProcessTree.start(() -> gate(term, marker));
+        cgroup.isPresent()
+            ? Cgroup.start(cgroup.get(), recordedGate(term, marker))
+            : Optional.empty();
+    return confined.isPresent()
+        ? confined.get()
+        : ProcessTree.start(() -> recordedGate(term, marker));
   }
 
   /** Starts the command of {@code --exec-stop}, if there is one. */
@@ -108,30 +144,96 @@ public final class ApplicationCommand {
     if (config.stop().isEmpty()) {
       return Optional.empty();
     }
-    Process gate = gate(term, Map.of(STOP_SECONDS, Long.toString(grace.toSeconds()))).start();
+    Process gate =
+        recordedGate(term, Map.of(STOP_SECONDS, Long.toString(grace.toSeconds()))).start();
     send(gate, config.stop().get());
     return Optional.of(gate);
+  }
+
+  /** The stop command has succeeded. */
+  void stopped() throws IOException {
+    Files.deleteIfExists(stopDue);
+  }
+
+  /**
+   * Runs the stop command if Marmot was killed together with its watchdog, as systemd does after a
+   * crash. A container would otherwise outlive its term.
+   */
+  public void stopAbandoned() {
+    Matcher due = Pattern.compile("(\\d{1,9}) (\\d{1,18})").matcher(ProcessTable.read(stopDue));
+    if (!due.matches() || config.stop().isEmpty()) {
+      return;
+    }
+    long owner = Long.parseLong(due.group(1));
+    if (owner != ProcessHandle.current().pid() && ProcessTable.lives(owner)) {
+      return;
+    }
+    log.atWarn().log("running --exec-stop for the application of a node that was killed");
+    try {
+      runStopCommand(Long.parseLong(due.group(2)));
+      stopped();
+    } catch (IOException e) {
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("the command of --exec-stop failed; check that the application has stopped");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void runStopCommand(long term) throws IOException, InterruptedException {
+    Process stop =
+        gate(term, Map.of(STOP_SECONDS, "0"))
+            .redirectOutput(Redirect.INHERIT)
+            .redirectError(Redirect.INHERIT)
+            .start();
+    send(stop, config.stop().orElseThrow());
+    if (!stop.waitFor(Watchdog.STOP_COMMAND_SECONDS, TimeUnit.SECONDS)) {
+      stop.descendants().forEach(ProcessHandle::destroyForcibly);
+      stop.destroyForcibly();
+      throw new IOException("it did not finish in time");
+    } else if (stop.exitValue() != 0) {
+      throw new IOException("it exited with code " + stop.exitValue());
+    }
   }
 
   /** The watchdog needs the application's environment only for the stop command. */
   void prepareWatchdog(Map<String, String> environment, long term) {
     if (config.stop().isPresent()) {
       prepare(environment, term);
-      environment.putAll(Map.of("MARMOT_STOP_COMMAND", config.stop().get(), STOP_SECONDS, "0"));
+      environment.putAll(
+          Map.of(
+              "MARMOT_STOP_COMMAND",
+              config.stop().get(),
+              STOP_SECONDS,
+              "0",
+              "MARMOT_STOP_DUE",
+              stopDue.toString(),
+              GIVEN_PATH,
+              givenPath()));
     } else {
       environment.keySet().retainAll(Set.of("PATH"));
     }
   }
 
+  private static String givenPath() {
+    return System.getenv().getOrDefault(GIVEN_PATH, "");
+  }
+
   private ProcessBuilder gate(long term, Map<String, String> further) {
     String umask = System.getenv().getOrDefault("MARMOT_UMASK", "");
     ProcessBuilder builder =
-        new ProcessBuilder("setsid", "bash", "--norc", "-c", GATE, "marmot-exec", umask)
-            .redirectOutput(output.redirect(false))
-            .redirectError(output.redirect(true));
+        new ProcessBuilder(
+            "setsid", "bash", "--norc", "-c", GATE, "marmot-exec", umask, givenPath());
     prepare(builder.environment(), term);
     builder.environment().putAll(further);
     return builder;
+  }
+
+  private ProcessBuilder recordedGate(long term, Map<String, String> further) {
+    return gate(term, further)
+        .redirectOutput(output.redirect(false))
+        .redirectError(output.redirect(true));
   }
 
   /** The database or the directory of the application. */

@@ -186,6 +186,7 @@ final class ApplicationRun {
             .forEach(ProcessHandle::destroyForcibly);
       } else if (stop.exitValue() == 0) {
         watchdog.stopped();
+        command.stopped();
       } else {
         stopFailure = Optional.of("exited with code " + stop.exitValue());
       }

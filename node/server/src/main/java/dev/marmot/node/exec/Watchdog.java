@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 final class Watchdog {
   private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
   private static final int EXPIRED = 3;
-  private static final long STOP_COMMAND_SECONDS = 15;
+  static final long STOP_COMMAND_SECONDS = 15;
   private static final long EXIT_SECONDS = STOP_COMMAND_SECONDS + 2;
 
   private final Process process;

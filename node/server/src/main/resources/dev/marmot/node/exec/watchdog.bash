@@ -1,7 +1,7 @@
 # Kills the application when Marmot exits or lets its lease run out; see Watchdog.java.
 # $1: the application's process group. $2: the NAME=VALUE that its descendants inherit.
 # $3: the directory of its cgroup, or the process id of its subreaper.
-# $4: the seconds that $MARMOT_STOP_COMMAND may take, if that is set.
+# $4: the seconds that $MARMOT_STOP_COMMAND may take, if that is set. Its success deletes $MARMOT_STOP_DUE.
 # Each line of the input is a command:
 #   until N         kill at this value of /proc/uptime, in hundredths of a second
 #   forever         no deadline
@@ -108,8 +108,11 @@ kill -s KILL -- "-$group" 2>/dev/null
 if [[ $stop ]]; then
   (
     trap - HUP INT QUIT TERM USR1 PIPE
-    timeout -s KILL "$stop_seconds" bash --norc -c "$stop" ||
+    if timeout -s KILL "$stop_seconds" env PATH="${MARMOT_GIVEN_PATH:-$PATH}" "$BASH" --norc -c "$stop"; then
+      rm -f -- "$MARMOT_STOP_DUE"
+    else
       echo "marmot: the command of --exec-stop failed with code $?; check that the application has stopped"
+    fi
   ) </dev/null >&2 &
 fi
 if [[ $cgroup ]]; then repeat kill_cgroup "$cgroup"; else repeat kill_children; fi

@@ -44,6 +44,7 @@ class ApplicationRunTest {
   private final ScriptedAccess access = new ScriptedAccess();
   private final List<ApplicationRun> runs = new ArrayList<>();
   private final List<Duration> pauses = new ArrayList<>();
+  private ApplicationCommand command;
   private Optional<String> stop = Optional.empty();
 
   ApplicationRunTest(boolean cgroup) {
@@ -93,8 +94,21 @@ class ApplicationRunTest {
 
     run.stop("TERM", AMPLE);
 
+    command.stopAbandoned();
+
     assertThat(folder.resolve("events")).hasContent("60\nsaved");
     assertThat(run.stopFailure()).isEmpty();
+  }
+
+  @Test
+  void stopCommand_thatNeitherMarmotNorItsWatchdogHasRun_runsLater_once() throws Exception {
+    stop = Optional.of("echo $MARMOT_TERM $MARMOT_STOP_SECONDS >>$FOLDER/events");
+    var unused = start("echo $$ >ready; sleep 600");
+
+    command.stopAbandoned();
+    command.stopAbandoned();
+
+    assertThat(folder.resolve("events")).hasContent("1 0");
   }
 
   @Test
@@ -175,12 +189,13 @@ class ApplicationRunTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty());
-    ApplicationCommand command =
+    command =
         new ApplicationCommand(
             config,
             new NodeId(2),
             Map.of("FOLDER", folder.toString()),
-            Cgroup.own().filter(own -> cgroup));
+            Cgroup.own().filter(own -> cgroup),
+            folder.resolve("stop-due"));
     access.become(WriterRole.WRITER, 0, true);
     ApplicationRun run = ApplicationRun.start(command, 1, access, () -> {});
     runs.add(run);

@@ -419,7 +419,9 @@ class SupervisorTest {
             Optional.empty(),
             Optional.empty()),
         new NodeId(2),
-        Map.of("MARMOT_DB_PATH", folder.resolve("app.db").toString()));
+        Map.of("MARMOT_DB_PATH", folder.resolve("app.db").toString()),
+        Cgroup.own(),
+        folder.resolve("stop-due"));
   }
 
   /** Waits for a start, and returns the processes that it recorded. */

@@ -1,0 +1,31 @@
+package dev.marmot.node.cli;
+
+import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.exec.ApplicationCommand;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+
+/** {@code marmot service stopped}, the ExecStopPost of a unit. Confined to the main thread. */
+@Command(description = "Runs --exec-stop if the node was killed before it could.", hidden = true)
+record StoppedCommand(Environment environment) implements Callable<Integer> {
+  @Override
+  public Integer call() {
+    Map<String, String> options =
+        RunOptions.all(
+                RunCommand.spec(environment),
+                new InstalledNode(environment).complete(Map.of()),
+                environment.variables())
+            .values();
+    if (options.containsKey("exec-stop")) {
+      LogSetup.beforeFirstLine(options);
+      NodeConfig config = NodeConfigLoader.load(options, environment.variables());
+      config
+          .availability()
+          .exec()
+          .ifPresent(exec -> new ApplicationCommand(exec, config).stopAbandoned());
+    }
+    return ExitCode.OK.number();
+  }
+}
