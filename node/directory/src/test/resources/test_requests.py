@@ -83,7 +83,8 @@ class Worker:
         self.chance, self.db = random.Random(chance.random()), None
         self.journals, self.job = journals, 0
         self.closes = chance.choice([1, 1, 1, 0.2, 0])
-        self.settings = (f"PRAGMA secure_delete={chance.choice([0, 0, 1])};"
+        # Without its default, SQLCipher 4.12 itself fails on a free page that it has never written.
+        self.settings = (f"PRAGMA secure_delete={int(chance.choice([0, 0, 1]) or ENCRYPTED)};"
                          f"PRAGMA cache_size={chance.choice([3, 999])};"
                          f"PRAGMA wal_autocheckpoint={chance.choice([10, 1000])};"
                          f"PRAGMA journal_size_limit={chance.choice([-1, -1, 0])};"

@@ -90,12 +90,12 @@ final class DatabaseReader {
     }
   }
 
-  /** The pages that the next read will compare; none if that is all of them. */
+  /** The pages that the next read will compare. */
   BlockSet expectedPages() {
     BlockSet pages = new BlockSet();
     pages.addAll(stale);
     inotify.use(tracker, () -> tracker.copy(pages));
-    return pages.isAll() ? new BlockSet() : pages;
+    return pages;
   }
 
   /** Closes its sidecars, and has the next read compare all pages. */

@@ -70,8 +70,20 @@ final class Scrubber {
    *
    * @param nonce of the journal at that time; 0 for none
    * @param cuts how many had ended by then
+   * @param blind whether any page was expected to differ
    */
-  private record Suspicion(BitSet blocks, int nonce, long cuts) {}
+  private record Suspicion(BitSet blocks, int nonce, long cuts, boolean blind) {
+    /**
+     * A read can see a write before its event, and a transaction writes free pages before its
+     * commit.
+     */
+    boolean confirms(Suspicion before) {
+      return before.blocks.intersects(blocks)
+          && (blind
+              ? before.blind && before.nonce == 0 && nonce == 0
+              : nonce == 0 || nonce != before.nonce);
+    }
+  }
 
   Scrubber(ReplicaParts parts) {
     this.parts = parts;
@@ -183,8 +195,8 @@ final class Scrubber {
     long end = Math.min(image.length(), item.entry().getLength()) / image.blockSize();
     long to = Math.min(end, pass.block + SLICE_BYTES / image.blockSize());
     BitSet differing = comparison.differing(image, item.id(), pass.block, to);
-    if (!differing.isEmpty()) {
-      BlockSet expected = capture.expectedPages(item.path());
+    BlockSet expected = differing.isEmpty() ? new BlockSet() : capture.expectedPages(item.path());
+    if (!expected.isAll()) {
       IntStream.of(differing.stream().filter(expected::contains).toArray())
           .forEach(differing::clear);
     }
@@ -197,19 +209,18 @@ final class Scrubber {
         pass.next.ifPresent(since -> passes.put(item.path(), new Pass(since, parts.now())));
       }
     } else if (image.isUndisturbed()) {
-      judge(item.path(), pass, new Suspicion(differing, image.journalNonce(), cuts), capture);
+      judge(
+          item.path(),
+          pass,
+          new Suspicion(differing, image.journalNonce(), cuts, expected.isAll()),
+          capture);
     }
   }
 
-  /**
-   * A read can see a write before its event, so a page must differ again after a cut, and outside
-   * the same transaction.
-   */
+  /** A page must differ again after a cut. */
   private void judge(String path, Pass pass, Suspicion now, Capture capture) {
     Suspicion before = pass.suspicion;
-    if (before != null
-        && before.blocks().intersects(now.blocks())
-        && (now.nonce() == 0 || now.nonce() != before.nonce())) {
+    if (before != null && now.confirms(before)) {
       parts.missed().add(path);
       capture.verify(path, new Verification());
       readWhole(path);

@@ -61,7 +61,7 @@ final class ChangedPagesTest {
             || new ProcessBuilder("python3", "-c", "import sqlcipher3").start().waitFor() == 0,
         "needs the Python package sqlcipher3");
     assertThatThrownBy(() -> Seeds.play(60, seed -> play(seed, Set.of(rule))))
-        .hasMessageContaining("damaged:");
+        .hasMessageFindingMatch("damaged:|the step of job"); // or an acknowledged step is missing
   }
 
   private void play(long seed, Set<DirectoryRule> leftOut) throws IOException {

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A rule that is left out plants a miss in a fast path, which the primary has to find. */
 @Tag("ci")
@@ -156,6 +157,29 @@ final class MissedWritesTest extends TwoNodes {
     cluster.until(compared::isDone);
 
     assertThat(compared).isCompleted();
+    assertThat(standbyHasAllPages()).isTrue();
+  }
+
+  /** Of such a database, the journal says only that any page may have changed. */
+  @ParameterizedTest
+  @ValueSource(ints = {18, 19, 20})
+  void longTransactionOnAnEncryptedDatabase_isNoMiss(int rounds) throws IOException {
+    sqlite.run(database, "DELETE FROM t WHERE id < 100");
+    sqlite.close(database);
+    shell(one.root, "printf x | dd of=app.db bs=1 seek=72 conv=notrunc status=none");
+    start(Set.of());
+    run("PRAGMA cache_size=3", "BEGIN", UPDATE + 650, "ROLLBACK");
+    shell(one.root, "chmod 640 app.db");
+    cluster.settle(one);
+    assertThat(one.view().totals().getPartialReads()).isPositive();
+
+    run("BEGIN", "INSERT INTO t SELECT NULL, randomblob(300000)");
+    cluster.pass(6_000);
+    cluster.rounds(rounds); // so that a comparison follows the commit before a cut does
+    sqlite.run(database, "COMMIT");
+    cluster.compare(one);
+
+    assertThat(one.missedWrites()).isZero();
     assertThat(standbyHasAllPages()).isTrue();
   }
 
