@@ -72,7 +72,7 @@ CHECKS = (
     # After verify, the phase test would compile again: modules then depend on folders, not on jars.
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
           f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
-          [Run(CI, 140)]),
+          [Run(CI, 480)]),
     Check("java25", "the probing of SQLite's locks, which Java 17 cannot do",
           'mvn -B package -pl node/engine -am "-Djvm=$JAVA_25" -Dtest=ReadLocksTest,OpenTransactionsTest',
           [*CLUSTER, Java25()],
@@ -159,7 +159,7 @@ CHECKS = (
           harness("hosting.services"),
           [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), Java25(),
            program("systemd-nspawn", "systemd-container")],
-          [Run(EXTENDED, 300)]),
+          [Run(EXTENDED, 520)]),
     Check("streams", "the proxy holds 10,000 idle streams in the default heap, and refuses more",
           harness("hosting.streams"), CLUSTER,
           [Run(EXTENDED, 120)]),

@@ -3,10 +3,13 @@ package dev.marmot.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -82,15 +85,33 @@ class SchemaCampaign {
     Tools.sqlite(third.database(), REBUILD.replace("FROM t;", "FROM t WHERE id<>2;"));
     Tools.sqlite(cluster.node(1).database(), "INSERT INTO t(id, v, n) VALUES(3, 'meanwhile', 1);");
     third.start();
-    await("the comparison")
+    await("the comparison with the mirror")
         .atMost(Duration.ofSeconds(90))
-        .until(
+        .untilAsserted(
             () ->
-                third.logText().contains("differing=\"1\"")
-                    && !third.get("/readyz").body().contains("was not watching"));
+                assertThat(
+                        Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
+                    .isEqualTo("a,meanwhile"));
+    cluster.assertEqual();
+
+    third.kill();
+    try (Stream<Path> files = Files.walk(third.directory().resolve("raft/node-3/mirror"))) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    }
+    Tools.sqlite(third.database(), REBUILD.replace("FROM t;", "FROM t WHERE id<>1;"));
+    third.start();
+    await("the comparison with the other nodes")
+        .atMost(Duration.ofSeconds(90))
+        .untilAsserted(
+            () -> {
+              assertThat(third.logText()).contains("differing=\"1\"");
+              assertThat(third.get("/readyz").body()).doesNotContain("was not watching");
+            });
     cluster.assertEqual();
     assertThat(Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
-        .isEqualTo("a,meanwhile");
+        .isEqualTo("meanwhile");
     assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
         .as("what the application itself removed is no conflict")
         .isEmpty();

@@ -143,7 +143,7 @@ public record ExecConfig(
    * Root takes its tools from the system's directories, since that user may control one of PATH.
    */
   private static String as(String user, String command) {
-    return "HOME=~%1$s USER=%1$s LOGNAME=%1$s exec \"$(command -pv setpriv || echo setpriv)\" --reuid=%1$s --regid=\"$(\"$(command -pv id || echo id)\" -g %1$s)\" --init-groups --inh-caps=-all %2$s"
+    return "HOME=~%1$s USER=%1$s LOGNAME=%1$s exec \"$(command -pv setpriv || printf setpriv)\" --reuid=%1$s --regid=\"$(\"$(command -pv id || printf id)\" -g %1$s)\" --init-groups --inh-caps=-all %2$s"
         .formatted(user, bash(command));
   }
 

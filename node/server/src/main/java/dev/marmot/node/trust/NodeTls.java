@@ -9,20 +9,39 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /** The certificates by which this node and the others recognise each other. Thread-safe. */
 public final class NodeTls implements Trust.Tls {
-  /** All that a witness may call. None gives data, or commands the application. */
+  /**
+   * All that a witness may call: for its logs, its start and its control API. None gives data, or
+   * commands the application.
+   */
   private static final Set<String> OF_WITNESSES =
-      Stream.of(
-              "raft-append raft-vote raft-stand raft-floor raft-rest floor log-needs", // its logs
-              "hello heard alive leading addresses roll-call content describe join", // its start
-              "transfer pin drain rebalance prepare activate lease") // its control API
-          .flatMap(group -> Stream.of(group.split(" ")))
-          .collect(Collectors.toUnmodifiableSet());
+      Set.of(
+          "raft-append",
+          "raft-vote",
+          "raft-stand",
+          "raft-floor",
+          "raft-rest",
+          "floor",
+          "log-needs",
+          "hello",
+          "heard",
+          "alive",
+          "leading",
+          "addresses",
+          "roll-call",
+          "content",
+          "describe",
+          "join",
+          "transfer",
+          "pin",
+          "drain",
+          "rebalance",
+          "prepare",
+          "activate",
+          "lease");
 
   private final NodeName name;
   private final Watched<Loaded> files;
