@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -34,6 +35,7 @@ public final class BackupDifference implements AutoCloseable {
   private final Predicate<String> replicates;
   private final PathScope scope;
   private final DataChanges.Builder summary = DataChanges.newBuilder();
+  private final List<String> differingContent = new ArrayList<>();
   private final AtomicLong bytes = new AtomicLong();
   final AtomicLong written = new AtomicLong();
 
@@ -100,6 +102,11 @@ public final class BackupDifference implements AutoCloseable {
         page = after(page.get(page.size() - 1).number())) {
       for (Change change : page) {
         count(summary, change.path(), change.adds(), change.removes());
+        // A directory stays if it has files that do not replicate.
+        boolean stays = change.removes() && change.present().getKind() == FileEntry.Kind.DIRECTORY;
+        if (change.changesContent() && !stays && differingContent.size() < MAX_LISTED) {
+          differingContent.add(change.path());
+        }
         bytes.addAndGet(change.changesContent() ? change.wanted().entry().getLength() : 0);
         if (change.blocks() * change.wanted().entry().getBlockSize() > DirectoryLimits.CUT_BYTES
             && backup
@@ -172,6 +179,33 @@ public final class BackupDifference implements AutoCloseable {
             row -> row.getString(1),
             path + "/",
             path + "0");
+  }
+
+  /** Throws if a path of the scope lies below what is no longer a folder. */
+  public void requireFolders() throws IOException {
+    for (String path : scope.paths()) {
+      for (Change above :
+          backup
+              .sql()
+              .query(
+                  "SELECT rowid, * FROM difference WHERE ? > path || '/' AND ? < path || '0'",
+                  BackupDifference::change,
+                  path,
+                  path)) {
+        if (!above.adds()
+            && above.present().getKind() != FileEntry.Kind.DIRECTORY
+            && !scope.contains(above.path())) {
+          throw new IOException(
+              "cannot restore %s: %s is no longer a folder; restore all of that with --path, or copy the file from the result of `marmot snapshot restore`"
+                  .formatted(path, above.path()));
+        }
+      }
+    }
+  }
+
+  /** The first paths that differ by more than their owner, permissions or time. */
+  public List<String> differingContent() {
+    return List.copyOf(differingContent);
   }
 
   BackupFile backup() {

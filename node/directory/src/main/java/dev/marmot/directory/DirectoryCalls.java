@@ -1,10 +1,10 @@
 package dev.marmot.directory;
 
 import com.google.protobuf.Empty;
-import com.google.protobuf.Int64Value;
 import dev.marmot.proto.v1.DirectoryBlocksReply;
 import dev.marmot.proto.v1.DirectoryBlocksRequest;
 import dev.marmot.proto.v1.DirectoryCheck;
+import dev.marmot.proto.v1.DirectoryComparison;
 import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.ManifestReply;
 import dev.marmot.proto.v1.ManifestRequest;
@@ -24,8 +24,8 @@ final class DirectoryCalls {
       new PeerMethod<>("directory-verify", Empty.parser(), DirectoryCheck.parser());
 
   /** Has the primary check its fast paths. The reply is a position that has all repairs. */
-  static final PeerMethod<Empty, Int64Value> COMPARE =
-      new PeerMethod<>("directory-compare", Empty.parser(), Int64Value.parser());
+  static final PeerMethod<Empty, DirectoryComparison> COMPARE =
+      new PeerMethod<>("directory-compare", Empty.parser(), DirectoryComparison.parser());
 
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 

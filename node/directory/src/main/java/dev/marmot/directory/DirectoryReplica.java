@@ -2,11 +2,11 @@ package dev.marmot.directory;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
-import com.google.protobuf.Int64Value;
 import dev.marmot.proto.v1.DataChanges;
 import dev.marmot.proto.v1.DirectoryBlocksReply;
 import dev.marmot.proto.v1.DirectoryBlocksRequest;
 import dev.marmot.proto.v1.DirectoryCheck;
+import dev.marmot.proto.v1.DirectoryComparison;
 import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.DirectoryStatus;
@@ -128,7 +128,12 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         DirectoryCalls.BLOCKS.by(this::blocks),
         DirectoryCalls.MANIFEST.by(
             request -> ask(() -> Objects.requireNonNull(export).give(request))),
-        DirectoryCalls.COMPARE.by(request -> compareAsPrimary(true).thenApply(Int64Value::of)),
+        DirectoryCalls.COMPARE.by(
+            request ->
+                compareAsPrimary(true)
+                    .thenApply(
+                        position ->
+                            DirectoryComparison.newBuilder().setPosition(position).build())),
         DirectoryCalls.VERIFY.by(
             request -> ask(this::beginVerification).thenCompose(Verification::result)));
   }
@@ -150,7 +155,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
         ? compareAsPrimary(true)
         : DirectoryCalls.COMPARE
             .call(Objects.requireNonNull(host).to(node), Empty.getDefaultInstance(), limit)
-            .thenCompose(position -> reached(position.getValue()));
+            .thenCompose(reply -> reached(reply.getPosition()));
   }
 
   private CompletableFuture<DirectoryBlocksReply> blocks(DirectoryBlocksRequest request) {

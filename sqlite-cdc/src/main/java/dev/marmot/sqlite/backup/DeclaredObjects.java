@@ -89,7 +89,7 @@ record DeclaredObjects(
     return new DeclaredObjects(
         groups,
         header,
-        schema.refused().stream().map(it -> Sql.fold(it.table())).collect(Collectors.toSet()),
+        schema.refusedNames(),
         schema.tables().values().stream()
             .filter(table -> table.userTriggers().stream().anyMatch(UserTrigger::runsOnReplicas))
             .map(TableSchema::name)

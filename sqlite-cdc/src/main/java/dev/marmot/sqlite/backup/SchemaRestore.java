@@ -14,6 +14,9 @@ import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Autoincrement;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.NullKeys;
+import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -39,9 +42,11 @@ public final class SchemaRestore {
   private static final Duration LOCK_WAIT = Duration.ofMillis(250);
 
   private final Connection connection;
+  private final DatabaseSchema backup;
 
-  private SchemaRestore(Connection connection) {
+  private SchemaRestore(Connection connection, DatabaseSchema backup) {
     this.connection = connection;
+    this.backup = backup;
   }
 
   /** Returns what {@link #run} would do. */
@@ -130,7 +135,7 @@ public final class SchemaRestore {
             RestorePlan plan = RestorePlan.of(live, from, excluded, replaced);
             if (!plan.changes().isEmpty()) {
               Map<String, Long> used = sequences(live);
-              new SchemaRestore(live).migrate(plan);
+              new SchemaRestore(live, new SchemaReader(excluded).read(from)).migrate(plan);
               raise(live, used);
               raise(live, sequences(from));
               beforeCommit.run(); // another connection still sees the former state
@@ -178,7 +183,10 @@ public final class SchemaRestore {
     writeTexts(plan.created().stream().filter(Declared::isOrdinaryTable).toList());
   }
 
-  /** With their rowids: those are the keys of a table that declares none. */
+  /**
+   * With their rowids: those are the keys of a table that declares none. A row with NULL in its key
+   * would keep the table from replicating.
+   */
   private void copyRows(String table) throws SQLException {
     List<String> all = texts("SELECT name FROM pragma_table_xinfo(?1,'backup')", table);
     List<String> columns = new ArrayList<>();
@@ -192,8 +200,11 @@ public final class SchemaRestore {
     texts("SELECT name FROM pragma_table_xinfo(?1,'backup') WHERE hidden=0", table)
         .forEach(name -> columns.add(Sql.quote(name)));
     execute(
-        "INSERT OR ABORT INTO main.%1$s(%2$s) SELECT %2$s FROM backup.%1$s"
-            .formatted(Sql.quote(table), String.join(",", columns)));
+        "INSERT OR ABORT INTO main.%1$s(%2$s) SELECT %2$s FROM backup.%1$s WHERE %3$s"
+            .formatted(
+                Sql.quote(table),
+                String.join(",", columns),
+                backup.table(table).map(NullKeys::absent).orElse("1")));
   }
 
   /** The name of a shadow table is that of its virtual table, an underscore, and one word. */

@@ -6,7 +6,9 @@ import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.sql.SQLException;
 import java.util.Map;
@@ -63,7 +65,7 @@ public final class Restoration {
         if (mode == Mode.COUNT) {
           return count(differences);
         }
-        refuseLacking(differences);
+        refuseLacking(differences, schema);
         try (SqliteTransaction transaction = new SqliteTransaction(side, state, publish)) {
           transaction.begin();
           if (side.tables().schema().equals(schema)) {
@@ -77,13 +79,16 @@ public final class Restoration {
     }
   }
 
-  private static void refuseLacking(Differences differences) {
-    if (!differences.lacking().isEmpty()) {
-      throw new SqliteReplicationException(
-          ("cannot restore table %s: the live file lacks it, or one of its columns; no row was"
-                  + " changed; stop the application, so that it does not change the schema")
-              .formatted(differences.lacking().get(0).name()),
-          null);
+  /** A table that does not replicate here stays as it is. */
+  private static void refuseLacking(Differences differences, DatabaseSchema live) {
+    for (TableSchema table : differences.lacking()) {
+      if (!live.refusedNames().contains(Sql.fold(table.name()))) {
+        throw new SqliteReplicationException(
+            ("cannot restore table %s: the live file lacks it, or one of its columns; no row was"
+                    + " changed; stop the application, so that it does not change the schema")
+                .formatted(table.name()),
+            null);
+      }
     }
   }
 
@@ -99,7 +104,7 @@ public final class Restoration {
     }
     side.logWrites();
     for (TableDifference difference : differences.tables()) {
-      difference.apply(
+      difference.applyLogged(
           (key, reason) -> {
             throw new SqliteReplicationException(
                 "cannot restore a row of table %s: %s; nothing was changed"

@@ -4,9 +4,11 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.TriggerSuspension;
 import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
@@ -20,6 +22,7 @@ import java.util.stream.LongStream;
  * is bounded. Confined to the applier thread.
  */
 final class TableDifference implements AutoCloseable {
+  private static final String LOG = "main." + OwnTable.CHANGE_LOG.sqlName();
   private static final String SEVERAL = "d.op>" + DifferenceSql.DELETE;
 
   private final Connection connection;
@@ -131,20 +134,57 @@ final class TableDifference implements AutoCloseable {
    * caller is told its key and why.
    */
   void apply(Refused refused) throws SQLException {
+    apply(refused, false);
+  }
+
+  /** The same where the hooks log it: a row that only changes is logged as updated. */
+  void applyLogged(Refused refused) throws SQLException {
+    // Under another collation the spelling of the key may change, which only an insert carries.
+    apply(
+        refused,
+        live.shadow().isEmpty()
+            && live.key().stream().allMatch(key -> key.collation().equalsIgnoreCase("BINARY")));
+  }
+
+  private void apply(Refused refused, boolean logsUpdates) throws SQLException {
     if (replaces) {
       String keep = replacement.keepOld();
       if (!keep.isEmpty()) {
         Statements.execute(connection, keep);
       }
-      delete("d.op<" + DifferenceSql.INSERT);
+      delete("d.op=" + DifferenceSql.DELETE);
+      long before = logsUpdates ? newestLogged() : 0;
+      delete("d.op=" + DifferenceSql.CHANGE);
+      long deleted = logsUpdates ? newestLogged() : 0;
+
       // Rows with a rowid of their own first: a new row could take it, see
       // docs/internals/sqlite.md#unique-values-that-change-hands.
       write("d.op=" + DifferenceSql.CHANGE, replacement::insertChanged, refused);
+      if (logsUpdates) {
+        logAsUpdates(before, deleted);
+      }
       write("d.op=" + DifferenceSql.INSERT, replacement::insertNew, refused);
     } else {
       delete("d.op=" + DifferenceSql.DELETE);
       write(SEVERAL, replacement::upsert, refused);
     }
+  }
+
+  /**
+   * Other nodes would take a delete and an insert for another row, and remove the children that
+   * they have added to the former one.
+   *
+   * @param deleted the change log has the deletes after {@code before} up to here, and then the
+   *     inserts
+   */
+  private void logAsUpdates(long before, long deleted) throws SQLException {
+    Statements.execute(connection, "DELETE FROM " + LOG + " WHERE seq>" + deleted);
+    Statements.execute(
+        connection, "UPDATE %s SET mark=%s WHERE seq>%d".formatted(LOG, HookSql.MARK, before));
+  }
+
+  private long newestLogged() throws SQLException {
+    return Statements.number(connection, "SELECT max(seq) FROM " + LOG);
   }
 
   private void delete(String condition) throws SQLException {

@@ -3,6 +3,8 @@ package dev.marmot.sqlite.schema;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -34,6 +36,11 @@ public record DatabaseSchema(
   /** The refused tables that the operator should hear of: all but {@link LockTables}. */
   public List<RefusedTable> unsupported() {
     return refused.stream().filter(table -> !LockTables.contains(table.table())).toList();
+  }
+
+  /** The folded names of {@link #refused}. */
+  public Set<String> refusedNames() {
+    return refused.stream().map(it -> Sql.fold(it.table())).collect(Collectors.toSet());
   }
 
   /** A table that is not replicated. */

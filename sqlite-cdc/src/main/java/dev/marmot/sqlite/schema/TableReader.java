@@ -246,7 +246,7 @@ final class TableReader {
               .formatted(Sql.quote(table.name()), Sql.quote(column.name()), column.collation());
       try (PreparedStatement prepared = connection.prepareStatement(query);
           ResultSet rows = prepared.executeQuery()) {
-        if (rows.next()) {
+        if (rows.next() && !NullKeys.areAllowed(connection, table.name())) {
           throw new Refusal(
               "rows of it have NULL in the primary key column "
                   + column.name()

@@ -37,7 +37,14 @@ final class RestorationTest extends WithReplicas {
     Map<String, Long> expected = Map.of("audit", 1L, "t", 3L, "u", 2L);
     assertThat(a.store.restore(SqliteSnapshot.ofCopy(copy), true)).isEqualTo(expected);
     assertThat(a.capture()).as("only counted").isEmpty();
+    String logged = a.query("SELECT max(seq) FROM __marmot_change_log");
     assertThat(a.store.restore(SqliteSnapshot.ofCopy(copy), false)).isEqualTo(expected);
+    assertThat(
+            a.query(
+                "SELECT count(*) FROM __marmot_change_log WHERE k0 IN ('a','b') AND (tbl<0 OR mark>4294967295) AND seq>"
+                    + logged))
+        .as("rows that swap a unique value are neither deleted nor inserted")
+        .isEqualTo("0");
     List<RowImage> rows = a.capture().orElseThrow().rows();
     assertThat(rows).hasSize(6).allMatch(RowImage::over);
     a.publish(b);

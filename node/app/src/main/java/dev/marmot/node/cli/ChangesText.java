@@ -1,12 +1,20 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.proto.v1.DataChanges;
+import dev.marmot.proto.v1.DifferingRows;
 import java.util.ArrayList;
 import java.util.List;
 
 /** {@link DataChanges} for a person. Pure functions. */
 final class ChangesText {
   private ChangesText() {}
+
+  private static String kinds(DifferingRows table) {
+    return table.getReturning() + table.getChanging() + table.getVanishing() == 0
+        ? ""
+        : ": %,d return, %,d change, %,d vanish"
+            .formatted(table.getReturning(), table.getChanging(), table.getVanishing());
+  }
 
   static String of(DataChanges changes) {
     List<String> lines = new ArrayList<>(changes.getSchemaChangesList());
@@ -15,9 +23,11 @@ final class ChangesText {
         .forEach(
             table ->
                 lines.add(
-                    "change %s of table %s"
+                    "change %s of table %s%s"
                         .formatted(
-                            DirectoryVerdict.count(table.getRows(), "row"), table.getTable())));
+                            DirectoryVerdict.count(table.getRows(), "row"),
+                            table.getTable(),
+                            kinds(table))));
     changes
         .getPathsList()
         .forEach(path -> lines.add("%-6s %s".formatted(path.getKind(), path.getPath())));

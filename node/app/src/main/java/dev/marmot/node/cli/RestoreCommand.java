@@ -5,11 +5,19 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.restore.RestoreCalls;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.DataChanges;
 import dev.marmot.proto.v1.RestoreReply;
 import dev.marmot.proto.v1.RestoreRequest;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,6 +30,10 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class RestoreCommand extends ReplyCommand {
+  private static final DateTimeFormatter LOCAL =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss z", Locale.ROOT);
+  private static final Duration ACKNOWLEDGEMENT = Duration.ofSeconds(30);
+
   @Parameters(
       paramLabel = "SOURCE",
       arity = "0..1",
@@ -77,9 +89,7 @@ final class RestoreCommand extends ReplyCommand {
             node -> node.ask(RestoreCalls.LONGEST, stub -> stub.restore(request)));
     boolean last = dryRun || plan.getPreview().isEmpty();
     if (last || !yes || printsForPerson()) {
-      tell(
-          plan,
-          "Restoring %s will%n%s".formatted(plan.getSource(), ChangesText.of(plan.getChanges())));
+      tell(plan, preview(plan));
       warn(plan.getWarningsList());
     }
     if (last) {
@@ -87,23 +97,77 @@ final class RestoreCommand extends ReplyCommand {
     } else if (!yes) {
       question.confirm("Restore this on all servers?");
     }
-    RestoreRequest confirmed = RestoreRequest.newBuilder().setPreview(plan.getPreview()).build();
+    // Earlier releases name no cluster, and take no acknowledgement.
+    boolean acknowledges = !plan.getCluster().isEmpty() && !undo;
     RestoreReply done =
-        showing(
-            ControlGrpc.getRestoreMethod(),
-            node -> node.change(RestoreCalls.LONGEST, stub -> stub.restore(confirmed)));
-    tell(
-        done,
-        "Restored."
-            + (done.getKept().isEmpty()
-                ? ""
-                : " Node %d keeps the state before it in %s."
-                    .formatted(done.getNode(), done.getKept()))
-            + (undo ? "" : "\nTo go back: marmot restore --undo"));
+        confirm(
+            RestoreRequest.newBuilder()
+                .setPreview(plan.getPreview())
+                .setWillAcknowledge(acknowledges)
+                .build());
+    tell(done, outcome(done));
     warn(
         done.getWarningsList().stream()
             .filter(it -> !plan.getWarningsList().contains(it))
             .toList());
+    if (acknowledges) {
+      acknowledge();
+    }
     return ExitCode.OK;
+  }
+
+  private static String preview(RestoreReply plan) {
+    ZonedDateTime local = Instant.ofEpochMilli(plan.getTimeMillis()).atZone(ZoneId.systemDefault());
+    return "Restoring %s%s%s will%n%s"
+        .formatted(
+            plan.getSource(),
+            plan.getTimeMillis() == 0 || local.getOffset().equals(ZoneOffset.UTC)
+                ? ""
+                : " (%s here)".formatted(LOCAL.format(local)),
+            plan.getCluster().isEmpty() ? "" : " into the cluster " + plan.getCluster(),
+            ChangesText.of(plan.getChanges()));
+  }
+
+  private RestoreReply confirm(RestoreRequest confirmed) throws InterruptedException {
+    Thread interrupted =
+        new Thread(
+            () ->
+                warn(
+                    List.of(
+                        "the node goes on with the restore; see `marmot work`, and then repeat the command or run `marmot restore --undo`")),
+            "interrupted");
+    Runtime.getRuntime().addShutdownHook(interrupted);
+    try {
+      return showing(
+          ControlGrpc.getRestoreMethod(),
+          node -> node.change(RestoreCalls.LONGEST, stub -> stub.restore(confirmed)));
+    } finally {
+      var unused = Runtime.getRuntime().removeShutdownHook(interrupted);
+    }
+  }
+
+  private String outcome(RestoreReply done) {
+    String back = undo ? "" : "\nTo go back: marmot restore --undo";
+    if (done.getKept().isEmpty()) {
+      return !undo && done.getChanges().equals(DataChanges.getDefaultInstance())
+          ? "The data is unchanged."
+          : "Restored." + back;
+    }
+    return "Restored. Node %d keeps the state before it in %s."
+            .formatted(done.getNode(), done.getKept())
+        + (undo ? "\nTo go back, on that node: marmot restore " + done.getKept() : back);
+  }
+
+  /** The restore has succeeded, whatever becomes of this. */
+  private void acknowledge() {
+    RestoreRequest seen = RestoreRequest.newBuilder().setAcknowledge(true).build();
+    try {
+      var unused = node().change(ACKNOWLEDGEMENT, stub -> stub.restore(seen));
+    } catch (ControlException e) {
+      warn(
+          List.of(
+              "for a day, the undo of a further restore may take this one back too: "
+                  + e.getMessage()));
+    }
   }
 }

@@ -67,6 +67,14 @@ final class RestoreOptions {
                     terminal -> environment.err().append(Terminal.LINE_ANEW).append(words).flush());
     try {
       Retrieval.Restored done = new Retrieval(archive, progress).restore(point(), target);
+      done.warnings()
+          .forEach(
+              it ->
+                  environment
+                      .err()
+                      .append(environment.terminal().isPresent() ? Terminal.LINE_ANEW : "")
+                      .println("warning: " + it));
+      environment.err().flush();
       return "position %d of %s in history %s, from the snapshot at position %d"
           .formatted(
               done.position(), done.time(), done.snapshot().history(), done.snapshot().position());

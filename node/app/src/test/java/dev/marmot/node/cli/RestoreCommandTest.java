@@ -3,46 +3,29 @@ package dev.marmot.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.node.Node;
-import dev.marmot.node.RunningNode;
-import dev.marmot.node.config.Address;
-import dev.marmot.node.config.AuthKey;
-import dev.marmot.node.config.LocalPorts;
-import dev.marmot.node.config.NodeConfig.PaneConfig;
-import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.control.PaneServer;
+import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.RestoreRequest;
 import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores into two running nodes with {@code --db-path}, in this process. */
 @Tag("ci")
-class RestoreCommandTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
+class RestoreCommandTest extends WithNodes {
   private static final String SCHEMA =
       """
       CREATE TABLE author(id INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE, posts INT NOT NULL DEFAULT 0);
@@ -55,18 +38,6 @@ class RestoreCommandTest {
       WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i<200) INSERT INTO author(name) SELECT 'a'||i FROM n;
       INSERT INTO post(author, body) SELECT id, name FROM author;
       INSERT INTO search VALUES('green tea'); INSERT INTO log VALUES(1), (1)""";
-
-  @TempDir Path directory;
-  private final List<RunningNode> nodes = new ArrayList<>();
-  private final List<PaneServer> panes = new ArrayList<>();
-
-  @AfterEach
-  void close() {
-    panes.forEach(PaneServer::close);
-    nodes.forEach(RunningNode::close);
-    panes.clear();
-    nodes.clear();
-  }
 
   @ParameterizedTest
   @ValueSource(strings = {"all", "primary"})
@@ -145,6 +116,65 @@ class RestoreCommandTest {
     assertThat(marmot(2, "restore --undo --yes")).contains("cannot find");
   }
 
+  @Test
+  void repeatAfterAnInterruptedCommand_keepsTheUndoPoint_andAnUndoIsUndone() throws Exception {
+    write("1", "CREATE TABLE log(line); INSERT INTO log VALUES('saved')");
+    start(Map.of(), "1");
+    succeed(1, "snapshot save DIR/backup");
+    write("1", "INSERT INTO log VALUES('order')");
+    RestoreRequest.Builder request =
+        RestoreRequest.newBuilder().setSource(directory + "/backup").setWillAcknowledge(true);
+    var unused = nodes.get(0).control().answer(ControlGrpc.getRestoreMethod(), request.build());
+    write("1", "INSERT INTO log VALUES('visitor')");
+
+    assertThat(marmot(1, "restore DIR/backup --yes"))
+        .startsWith("0")
+        .contains("was interrupted", "0 return, 0 change, 1 vanish");
+    String undone = marmot(1, "restore --undo --yes");
+    assertThat(lines()).isEqualTo("order,saved");
+    assertThat(marmot(1, "aside"))
+        .contains("before an undo", "before the restore of " + directory + "/backup");
+    assertThat(marmot(1, undone.replaceFirst("(?s).*on that node: marmot (.*?)\\n.*", "$1 --yes")))
+        .startsWith("0")
+        .doesNotContain("was interrupted");
+    assertThat(lines()).isEqualTo("saved");
+  }
+
+  private String lines() throws SQLException {
+    try (Connection file = connect("1")) {
+      return Statements.text(file, "SELECT group_concat(line ORDER BY line) FROM log").orElse("");
+    }
+  }
+
+  @Test
+  void preview_refusesALargeRow_namesWhatIsLeftOut_andAnotherCluster() throws Exception {
+    String schema =
+        "CREATE TABLE log(line); CREATE TABLE price(id INTEGER PRIMARY KEY, net, gross AS (round(net*1.19,2)) STORED);";
+    write("1", "CREATE TABLE log(line)");
+    start(Map.of("cluster", "wiki"), "1");
+    succeed(1, "snapshot save DIR/wiki");
+    close();
+    write("2", "CREATE TABLE log(line)");
+    start(Map.of("cluster", "shop", "writers", "primary"), "2");
+    assertThat(marmot(1, "restore DIR/wiki --dry-run"))
+        .contains("into the cluster shop", "ANOTHER CLUSTER");
+
+    write("2", "DROP TABLE log;" + schema);
+    write("large", schema + "INSERT INTO log VALUES(zeroblob(9000000))");
+    assertThat(marmot(1, "restore DIR/large --yes"))
+        .doesNotStartWith("0")
+        .contains("9,000,000 bytes");
+    assertThat(marmot(1, "aside")).contains("nothing is set aside");
+
+    write("priced", schema + "INSERT INTO price(net) VALUES(1)");
+    assertThat(marmot(1, "restore DIR/priced"))
+        .startsWith("2")
+        .contains("table price will still differ");
+    assertThat(marmot(1, "restore DIR/priced --yes"))
+        .startsWith("0")
+        .contains("The data is unchanged");
+  }
+
   /** The rule is newer than the store's snapshot. */
   @Test
   void newCluster_hasThePolicyAndTheSettings_ofABackupAndOfAStore() throws Exception {
@@ -186,31 +216,6 @@ class RestoreCommandTest {
     assertThat(marmot(2, "status")).doesNotContain("key-reserve");
   }
 
-  private void start(Map<String, String> more, String... files) throws IOException {
-    String founders = LocalPorts.choose(files.length).bootstrap(files.length);
-    for (String file : files) {
-      Map<String, String> options = new HashMap<>(more);
-      options.putAll(
-          Map.of(
-              "node-id",
-              "" + (nodes.size() + 1),
-              "db-path",
-              directory + "/" + file,
-              "bootstrap",
-              founders,
-              "insecure",
-              "true"));
-      RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), step -> {});
-      nodes.add(node);
-      panes.add(
-          PaneServer.open(
-              "n" + nodes.size(),
-              new PaneConfig(new Address("localhost", 0), AuthKey.NONE),
-              node.control()));
-    }
-    succeed(1, "barrier");
-  }
-
   private void expect(String rows, String mistake) throws SQLException {
     assertThat(rows("1")).as(mistake).isEqualTo(rows);
     succeed(1, "barrier");
@@ -225,35 +230,5 @@ class RestoreCommandTest {
           + Statements.text(file, "SELECT ifnull(group_concat(body), '') FROM search('tea')")
           + Statements.text(file, "SELECT group_concat(name) FROM pragma_table_info('author')");
     }
-  }
-
-  private void write(String name, String sql) throws SQLException {
-    try (Connection file = connect(name);
-        Statement statement = file.createStatement()) {
-      statement.executeUpdate(sql);
-    }
-  }
-
-  private void succeed(int node, String line) {
-    await()
-        .pollDelay(Duration.ZERO)
-        .atMost(SOON)
-        .untilAsserted(() -> assertThat(marmot(node, line)).startsWith("0"));
-  }
-
-  /** The exit code, a blank, and all that was printed. Node 0 is for commands that ask none. */
-  private String marmot(int node, String line) {
-    StringWriter out = new StringWriter();
-    String pane = node == 0 ? "" : " --pane localhost:" + panes.get(node - 1).port();
-    return InProcess.marmot(
-            new PrintWriter(out, true),
-            List.of((line.replace("DIR", directory.toString()) + pane).split(" ", -1)))
-        + " "
-        + out;
-  }
-
-  private Connection connect(String file) throws SQLException {
-    return DriverManager.getConnection(
-        "jdbc:sqlite:" + directory.resolve(file) + "?busy_timeout=30000");
   }
 }

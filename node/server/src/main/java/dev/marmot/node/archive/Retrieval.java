@@ -20,7 +20,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -39,6 +41,9 @@ public final class Retrieval {
 
   private static final int GROUP_FILES = 500;
 
+  /** Longer than the silence of a running cluster with the default options. */
+  private static final Duration SILENCE = Duration.ofMinutes(5);
+
   private final Archive archive;
   private final Holdings holdings;
   private final Consumer<String> progress;
@@ -52,7 +57,7 @@ public final class Retrieval {
    * @param position at which it stands
    * @param time of the last transaction in it, or of the snapshot if none followed
    */
-  public record Restored(StoredFile snapshot, long position, Instant time) {}
+  public record Restored(StoredFile snapshot, long position, Instant time, List<String> warnings) {}
 
   private interface PieceUse {
     void apply(FeedPiece piece) throws IOException;
@@ -151,7 +156,26 @@ public final class Retrieval {
     } catch (IOException e) {
       throw archive.failure("restore from", e);
     }
-    return new Restored(snapshot, position, time);
+    return restored(snapshot, point);
+  }
+
+  private Restored restored(StoredFile snapshot, RestorePoint point) {
+    Instant end = holdings.head(snapshot.history()).time();
+    return new Restored(
+        snapshot,
+        position,
+        time,
+        point
+            .time()
+            .filter(end.plus(SILENCE)::isBefore)
+            .map(
+                at ->
+                    "the store ends at %s, well before %s; it lacks whatever was written in between"
+                        .formatted(
+                            end.truncatedTo(ChronoUnit.SECONDS),
+                            at.truncatedTo(ChronoUnit.SECONDS)))
+            .stream()
+            .toList());
   }
 
   private Restored restoreDatabase(RestorePoint point, Path target) throws IOException {
@@ -163,7 +187,7 @@ public final class Retrieval {
           file -> {
             try (Replay replay = new Replay(file, assemble(snapshot, file).excluded())) {
               replay(snapshot, replay::apply, point, file);
-              return new Restored(snapshot, position, time);
+              return restored(snapshot, point);
             } catch (IOException e) {
               throw new UncheckedIOException(e); // the store's fault, not the target's
             }

@@ -41,7 +41,7 @@ record CaRotation(StateDirectory state, RegistryQuorum quorum, NodeTls tls) {
       if (!running.contains(node)) {
         throw new ControlException(
             Kind.UNAVAILABLE,
-            "cannot rotate the CA: node %1$d does not answer; start it, or if it is lost, replace it or run `marmot remove %1$d`"
+            "cannot rotate the CA: node %1$d does not answer; start it, or if it is lost, replace it or run `marmot remove --node %1$d`"
                 .formatted(node.value()));
       }
     }

@@ -22,9 +22,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,30 +45,49 @@ final class ClusterRestore {
           .withZone(ZoneOffset.UTC);
 
   private final RestoreParts node;
+  private final Restorable.Preview preview;
   private final Restorable.Staged staged;
   private final boolean undo;
   private final LongWork.Task task;
   private final RestoreReply.Builder reply = RestoreReply.newBuilder();
   private RestoreState state;
+  private boolean alone;
+  private List<String> differing = List.of();
 
   /**
    * @param state as it was when the data was compared
    */
   ClusterRestore(
       RestoreParts node,
-      Restorable.Staged staged,
+      Restorable.Preview preview,
       RestoreState state,
       boolean undo,
       LongWork.Task task) {
     this.node = node;
-    this.staged = staged;
+    this.preview = preview;
+    this.staged = preview.staged();
     this.state = state;
     this.undo = undo;
     this.task = task;
   }
 
-  /** Returns what it has kept, and warnings. */
-  RestoreReply run(Path scratch) throws IOException, InterruptedException {
+  /**
+   * Whether an undo is to return to the state before the last restore: the operator may not know
+   * that it has ended, and so repeats it.
+   */
+  static boolean continuesLast(RestoreState state, Restorable.Staged staged) {
+    return !state.getKept().isEmpty()
+        && state.getUnacknowledged().equals(state.getKept())
+        && state.getKept().compareTo(NAME.format(Instant.now().minus(RestoreCalls.LONGEST))) > 0
+        && Set.copyOf(state.getPathsList()).equals(Set.copyOf(staged.paths()));
+  }
+
+  /**
+   * Returns what it has kept, and warnings.
+   *
+   * @param acknowledges whether the caller will say that the operator has seen the end
+   */
+  RestoreReply run(Path scratch, boolean acknowledges) throws IOException, InterruptedException {
     Optional<NodeId> primary = node.primaries().view().primary();
     advance(
         next ->
@@ -74,7 +95,7 @@ final class ClusterRestore {
                 .setUndo(undo)
                 .setPhase(isChanging() ? RestoreState.Phase.CHANGING : RestoreState.Phase.HOLDING));
     try {
-      long position = change(scratch);
+      long position = change(scratch, acknowledges);
       primary.ifPresent(this::handBack);
       advance(next -> next.setPhase(RestoreState.Phase.DONE).setPosition(position));
     } catch (IOException | RuntimeException e) {
@@ -87,10 +108,21 @@ final class ClusterRestore {
     if (!node.maintenance().refuses() && !node.applications().awaitHealthy()) {
       reply.addWarnings("the application is not healthy yet; see `marmot app logs`");
     }
+    if (!differing.isEmpty()) {
+      String where = "the data differs from the backup in " + String.join(", ", differing);
+      if (alone) {
+        throw new ControlException(
+            Kind.FAILED,
+            "the restore has ended, but %s; stop whatever else writes there and repeat the command, or run `marmot restore --undo`"
+                .formatted(where));
+      }
+      reply.addWarnings(
+          where + "; unless your application has written there meanwhile, repeat the command");
+    }
     return reply.addAllWarnings(node.maintenance().warnings()).build();
   }
 
-  private long change(Path scratch) throws IOException, InterruptedException {
+  private long change(Path scratch, boolean acknowledges) throws IOException, InterruptedException {
     task.step("stopping the application");
     reply.addAllWarnings(node.applications().halt());
     takeOver();
@@ -102,10 +134,13 @@ final class ClusterRestore {
     }
     advance(
         next ->
-            next.setPhase(RestoreState.Phase.CHANGING).clearPaths().addAllPaths(staged.paths()));
+            next.setPhase(RestoreState.Phase.CHANGING)
+                .setUnacknowledged(acknowledges && !undo ? next.getKept() : "")
+                .clearPaths()
+                .addAllPaths(staged.paths()));
     task.step("restoring");
-    node.data()
-        .apply(staged, servers.values().stream().noneMatch(it -> it.getState().isEmpty()), task);
+    alone = servers.values().stream().noneMatch(it -> it.getState().isEmpty());
+    node.data().apply(preview, alone, task);
     task.step("replicating the restored data");
     long position = task.await(receipt.confirm());
     reply.addAllWarnings(
@@ -115,6 +150,8 @@ final class ClusterRestore {
                         node.applications().reports().keySet(),
                         other -> PeerCalls.await(node.raft(), other, position, STANDBYS))
                     .keySet()));
+    task.step("comparing the result with the backup");
+    differing = node.data().check(preview);
     return position;
   }
 
@@ -128,9 +165,14 @@ final class ClusterRestore {
     } finally {
       Files.deleteIfExists(copy.path());
     }
+    Files.writeString(
+        FormerData.description(file),
+        undo
+            ? "the state before an undo"
+            : "the state before the restore of " + staged.description());
     WalSync.force(node.config().raft().directory());
     reply.setKept(file.toString());
-    if (!undo) {
+    if (!undo && !continuesLast(state, staged)) {
       advance(next -> next.setKeptBy(node.self()).setKept(name));
     }
   }
@@ -182,7 +224,7 @@ final class ClusterRestore {
     }
     return new ControlException(
         Kind.UNKNOWN_OUTCOME,
-        "cannot finish the restore: %s; the application waits until you repeat the command or run `marmot restore --undo`"
+        "cannot finish the restore: %s; the application waits until you repeat the command or run `marmot restore --undo`; `marmot app start --force` starts it on the data as it is"
             .formatted(why),
         cause);
   }

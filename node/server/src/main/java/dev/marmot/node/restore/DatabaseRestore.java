@@ -2,35 +2,37 @@ package dev.marmot.node.restore;
 
 import dev.marmot.directory.BackupFile;
 import dev.marmot.node.replication.Replicator;
-import dev.marmot.node.reset.CopyComparison;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.BackupSource;
 import dev.marmot.proto.v1.DataChanges;
-import dev.marmot.proto.v1.ResetReply;
+import dev.marmot.sqlite.backup.BackupComparison;
 import dev.marmot.sqlite.backup.BackupSettings;
+import dev.marmot.sqlite.backup.RestoredIndexes;
 import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.backup.SnapshotFile;
-import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.backup.SnapshotInfo;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
-import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.install.Restoration;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
-/** Restores the schema and rows of {@code --db-path}, in one transaction. Thread-safe. */
+/**
+ * Restores the schema and rows of {@code --db-path}, in one transaction unless a search index must
+ * be created anew. Thread-safe.
+ */
 public record DatabaseRestore(
     Path database, Replicator replicator, SqliteReplicaStore store, BackupSource source)
     implements Restorable {
-  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
   /** Also takes a plain database, such as a file that was set aside. */
   @Override
@@ -43,14 +45,18 @@ public record DatabaseRestore(
     } else if (Files.size(backup) == 0 || BackupFile.isBackup(backup)) {
       throw RestoreSource.invalid(backup + " is empty, or the backup of a directory");
     }
-    String description = backup.toString();
-    if (SnapshotFile.isSnapshot(backup)) {
-      description += ", saved " + SnapshotFile.inspect(backup).time();
-    }
+    Path source = readable(backup, scratch);
+    Optional<SnapshotInfo> info =
+        SnapshotFile.isSnapshot(source)
+            ? Optional.of(SnapshotFile.inspect(source))
+            : Optional.empty();
     Path file =
         backup.startsWith(scratch) ? backup : PrivateFiles.create(scratch.resolve("staged.db"));
     if (!file.equals(backup)) {
-      PageCopy.copy(backup, file);
+      PageCopy.copy(source, file);
+    }
+    if (!source.equals(backup)) {
+      Files.delete(source);
     }
     SqliteSnapshot.checkUndamaged(file);
     List<String> warnings =
@@ -62,9 +68,38 @@ public record DatabaseRestore(
                 "the backup has the rule `%s`, and this cluster does not; `marmot policy add` adds it"
                     ::formatted)
             .toList();
-    new Cleanup(new DatabaseFile(file, LOCK_WAIT)).run();
+    rehearsal().prepare(file);
     return new Staged(
-        new CopyComparison(store.options()).prepare(file).path(), paths, description, warnings);
+        file,
+        paths,
+        backup + info.map(it -> ", saved " + it.time()).orElse(""),
+        warnings,
+        info.map(SnapshotInfo::cluster).orElse(""),
+        info.map(SnapshotInfo::time));
+  }
+
+  /**
+   * SQLite reads a file in WAL mode only where it finds the index of its log, or can create one.
+   */
+  private static Path readable(Path backup, Path scratch) throws IOException {
+    Path real = backup.toRealPath();
+    if (Files.isWritable(real.resolveSibling("")) || Files.exists(Path.of(real + "-shm"))) {
+      return backup;
+    }
+    Path copy = scratch.resolve("readable.db");
+    for (String suffix : List.of("", "-wal", "-journal")) {
+      if (Files.exists(Path.of(real + suffix))) {
+        try (OutputStream out =
+            Files.newOutputStream(PrivateFiles.create(Path.of(copy + suffix)))) {
+          Files.copy(Path.of(real + suffix), out);
+        }
+      }
+    }
+    return copy;
+  }
+
+  private Rehearsal rehearsal() {
+    return new Rehearsal(database, store.options());
   }
 
   /** Closing such a file here would drop SQLite's locks on it. */
@@ -78,25 +113,15 @@ public record DatabaseRestore(
     return false;
   }
 
-  /** Compares a copy, so that the applier goes on meanwhile. */
   @Override
-  public DataChanges compare(Staged staged, LongWork.Task task) throws IOException {
+  public Preview preview(Staged staged, LongWork.Task task) throws IOException {
+    return rehearsal().run(staged, task);
+  }
+
+  @Override
+  public DataChanges compareAside(Path item, Path scratch, LongWork.Task task) throws IOException {
     task.step("comparing the rows");
-    Path present = PrivateFiles.create(staged.file().resolveSibling("present.db"));
-    try {
-      PageCopy.copy(database, present);
-      new Cleanup(new DatabaseFile(present, LOCK_WAIT)).run();
-      ResetReply found =
-          new CopyComparison(store.options())
-              .compare(present, SqliteSnapshot.ofCopy(staged.file()));
-      return DataChanges.newBuilder()
-          .addAllSchemaChanges(found.getSchemaChangesList())
-          .addAllTables(
-              found.getTablesList().stream().filter(table -> table.getRows() > 0).toList())
-          .build();
-    } finally {
-      Files.delete(present);
-    }
+    return rehearsal().compare(SqliteSnapshot.ofCopy(stage(item, List.of(), scratch).file()));
   }
 
   @Override
@@ -105,21 +130,39 @@ public record DatabaseRestore(
   }
 
   @Override
-  public void apply(Staged staged, boolean alone, LongWork.Task task) {
-    SqliteSnapshot backup = SqliteSnapshot.ofCopy(staged.file());
-    var unused = replicator.between(() -> write(backup, alone)).toCompletableFuture().join();
+  public void apply(Preview preview, boolean alone, LongWork.Task task) {
+
+    SqliteSnapshot backup = SqliteSnapshot.ofCopy(preview.staged().file());
+    RowWriter writer = new RowWriter(database, store, store.options().schema().isPresent());
+    Restoration.Mode mode = alone ? Restoration.Mode.REPLACE : Restoration.Mode.KEEP_REPLACED;
+    Runnable write = () -> writer.write(backup, mode);
+    replicator.between(write).toCompletableFuture().join();
+    if (!preview.indexes().isEmpty()) {
+      // Other nodes derive an index only when it is new to them, and from the rows that they have
+      // then.
+      task.await(replicator.flush().toCompletableFuture());
+      RestoredIndexes.drop(database, preview.indexes());
+      task.await(replicator.flush().toCompletableFuture());
+      replicator.between(write).toCompletableFuture().join();
+    }
   }
 
-  private void write(SqliteSnapshot backup, boolean alone) {
+  @Override
+  public List<String> check(Preview preview) {
+    SqliteSnapshot backup = SqliteSnapshot.ofCopy(preview.staged().file());
     TablePatterns excluded = store.options().excluded();
+    List<String> differing = new ArrayList<>();
+    BackupComparison.of(database, backup, excluded)
+        .forEach(
+            (table, rows) -> {
+              if (rows.count() > preview.leftOut().getOrDefault(Sql.fold(table), 0L)) {
+                differing.add("table " + table);
+              }
+            });
     if (store.options().schema().isPresent()
         && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
-      Map<String, Long> differing = new HashMap<>(store.restore(backup, true));
-      differing.values().removeIf(rows -> rows == 0);
-      SchemaRestore.runWithRows(database, backup, excluded, differing.keySet());
+      differing.add("the schema");
     }
-    var unused =
-        store.restore(backup, alone ? Restoration.Mode.REPLACE : Restoration.Mode.KEEP_REPLACED);
-    SchemaRestore.raiseSequences(database, backup);
+    return differing;
   }
 }

@@ -12,6 +12,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -40,15 +43,22 @@ public record DirectoryRestore(DirectoryReplica replica, Path root) implements R
       if (scope.paths().isEmpty() && contents.files() == 0) {
         throw RestoreSource.invalid("the backup has no files; choose another one");
       }
-      return new Staged(backup, scope.paths(), backup + ", saved " + contents.time(), List.of());
+      return new Staged(
+          backup,
+          scope.paths(),
+          backup + ", saved " + contents.time(),
+          List.of(),
+          "",
+          Optional.of(contents.time()));
     }
   }
 
   @Override
-  public DataChanges compare(Staged staged, LongWork.Task task) throws IOException {
+  public Preview preview(Staged staged, LongWork.Task task) throws IOException {
     task.step("comparing the files");
     try (BackupDifference difference = difference(staged)) {
-      return difference.summary();
+      difference.requireFolders();
+      return new Preview(staged, difference.summary(), List.of(), Map.of(), Set.of());
     }
   }
 
@@ -59,9 +69,12 @@ public record DirectoryRestore(DirectoryReplica replica, Path root) implements R
   @Override
   public DataChanges compareAside(Path item, Path scratch, LongWork.Task task)
       throws IOException, InterruptedException {
-    return Files.isDirectory(item)
-        ? replica.compareAside(item)
-        : Restorable.super.compareAside(item, scratch, task);
+    if (Files.isDirectory(item)) {
+      return replica.compareAside(item);
+    }
+    try (BackupDifference difference = difference(stage(item, List.of(), scratch))) {
+      return difference.summary();
+    }
   }
 
   @Override
@@ -71,8 +84,15 @@ public record DirectoryRestore(DirectoryReplica replica, Path root) implements R
   }
 
   @Override
-  public void apply(Staged staged, boolean alone, LongWork.Task task) throws IOException {
-    try (BackupDifference difference = difference(staged)) {
+  public List<String> check(Preview preview) throws IOException {
+    try (BackupDifference difference = difference(preview.staged())) {
+      return difference.differingContent();
+    }
+  }
+
+  @Override
+  public void apply(Preview preview, boolean alone, LongWork.Task task) throws IOException {
+    try (BackupDifference difference = difference(preview.staged())) {
       Supplier<CompletableFuture<Boolean>> step = replica.restore(difference);
       long confirmed = 0;
       while (!step.get().join()) {

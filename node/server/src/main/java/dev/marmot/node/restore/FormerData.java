@@ -66,7 +66,8 @@ record FormerData(RestoreParts node) {
               AsideItem.newBuilder()
                   .setName(name)
                   .setPath(path.toString())
-                  .setWhat(what)
+                  .setWhat(
+                      Files.exists(description(path)) ? Files.readString(description(path)) : what)
                   .setBytes(FormerFolders.size(path))
                   .setTimeMillis(Files.getLastModifiedTime(path).toMillis())
                   .build());
@@ -74,6 +75,11 @@ record FormerData(RestoreParts node) {
       }
     }
     return items;
+  }
+
+  /** The file beside an item that says what it is. */
+  static Path description(Path item) {
+    return Path.of(item + ".txt");
   }
 
   /** Only what it lists can be named. */
@@ -106,6 +112,7 @@ record FormerData(RestoreParts node) {
               .formatted(name));
     }
     FormerFolders.delete(path);
+    Files.deleteIfExists(description(path));
     return list();
   }
 }

@@ -5,7 +5,11 @@ import dev.marmot.node.snapshot.BackupSource;
 import dev.marmot.proto.v1.DataChanges;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /** What a restore does differently for a database and a directory. Calls block; one at a time. */
 public interface Restorable {
@@ -13,8 +17,28 @@ public interface Restorable {
    * Data that has been checked, and is ready to be restored. Immutable.
    *
    * @param paths to which the restore is limited; none for everything
+   * @param cluster the id of the one that made the backup; empty if it is not known
    */
-  record Staged(Path file, List<String> paths, String description, List<String> warnings) {}
+  record Staged(
+      Path file,
+      List<String> paths,
+      String description,
+      List<String> warnings,
+      String cluster,
+      Optional<Instant> time) {}
+
+  /**
+   * What a restore will do. Immutable.
+   *
+   * @param leftOut the tables that will still differ, with the most rows
+   * @param indexes the search indexes that must be created anew
+   */
+  record Preview(
+      Staged staged,
+      DataChanges changes,
+      List<String> warnings,
+      Map<String, Long> leftOut,
+      Set<String> indexes) {}
 
   /**
    * Checks a backup.
@@ -24,14 +48,12 @@ public interface Restorable {
    */
   Staged stage(Path backup, List<String> paths, Path scratch) throws IOException;
 
-  /** What restoring it would change. Writes go on meanwhile. */
-  DataChanges compare(Staged staged, LongWork.Task task) throws IOException, InterruptedException;
+  /** Throws whatever would keep it from being restored. Writes go on meanwhile. */
+  Preview preview(Staged staged, LongWork.Task task) throws IOException;
 
-  /** The same for a file or folder that the node has set aside. */
-  default DataChanges compareAside(Path item, Path scratch, LongWork.Task task)
-      throws IOException, InterruptedException {
-    return compare(stage(item, List.of(), scratch), task);
-  }
+  /** How a file or folder that the node has set aside differs from the cluster. */
+  DataChanges compareAside(Path item, Path scratch, LongWork.Task task)
+      throws IOException, InterruptedException;
 
   /** Makes backups of what restoring it can change. */
   BackupSource backups(Staged staged, Path scratch) throws IOException;
@@ -41,5 +63,8 @@ public interface Restorable {
    *
    * @param alone whether all applications are known to be stopped
    */
-  void apply(Staged staged, boolean alone, LongWork.Task task) throws IOException;
+  void apply(Preview preview, boolean alone, LongWork.Task task) throws IOException;
+
+  /** The tables or paths that differ from the backup, other than the preview has said. */
+  List<String> check(Preview preview) throws IOException;
 }

@@ -3,6 +3,7 @@ package dev.marmot.node.restore;
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.maintenance.ApplicationControl;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.runtime.LongWork;
@@ -26,6 +27,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +59,12 @@ public final class RestoreCalls implements AutoCloseable {
   private volatile boolean restoring;
 
   /** What a dry run has shown, and what does it. */
-  private record Plan(RestoreReply shown, Step<RestoreReply> action) {}
+  private record Plan(RestoreReply shown, Action action) {}
+
+  private interface Action {
+    RestoreReply run(RestoreRequest confirmed, LongWork.Task task)
+        throws IOException, InterruptedException;
+  }
 
   private interface Step<T> {
     T run(LongWork.Task task) throws IOException, InterruptedException;
@@ -117,6 +124,9 @@ public final class RestoreCalls implements AutoCloseable {
     return run(
         ControlGrpc.getRestoreMethod(),
         task -> {
+          if (request.getAcknowledge()) {
+            return acknowledge();
+          }
           Plan plan =
               request.getPreview().isEmpty()
                   ? plan(request, task)
@@ -132,7 +142,7 @@ public final class RestoreCalls implements AutoCloseable {
             keepForAWhile(plan);
             return plan.shown();
           }
-          RestoreReply done = plan.action().run(task);
+          RestoreReply done = plan.action().run(request, task);
           return plan.shown().toBuilder()
               .clearPreview()
               .setKept(done.getKept())
@@ -143,6 +153,14 @@ public final class RestoreCalls implements AutoCloseable {
                       .toList())
               .build();
         });
+  }
+
+  private RestoreReply acknowledge() {
+    RestoreState state = node.maintenance().read().getRestore();
+    if (state.getPhase() == RestoreState.Phase.DONE && !state.getUnacknowledged().isEmpty()) {
+      node.maintenance().advance(state, RestoreState.Builder::clearUnacknowledged);
+    }
+    return RestoreReply.getDefaultInstance();
   }
 
   private void keepForAWhile(Plan plan) {
@@ -164,7 +182,10 @@ public final class RestoreCalls implements AutoCloseable {
     Map<NodeId, ApplicationReport> servers = node.applications().reports();
     ApplicationControl.requireNoRestore(servers);
     RestoreReply.Builder shown =
-        RestoreReply.newBuilder().setNode(node.self()).setPreview(UUID.randomUUID().toString());
+        RestoreReply.newBuilder()
+            .setCluster(node.config().cluster())
+            .setNode(node.self())
+            .setPreview(UUID.randomUUID().toString());
     Optional<Plan> special =
         request.getUndo() ? undoWithoutBackup(request, state, shown, task) : Optional.empty();
     if (special.isPresent()) {
@@ -180,29 +201,58 @@ public final class RestoreCalls implements AutoCloseable {
             ? node.data().stage(aside.find(state.getKept()), List.of(), folder)
             : new RestoreSource(node, request, folder, task).stage(present);
     checkInterrupted(state, staged, servers.keySet());
+    Restorable.Preview preview = node.data().preview(staged, task);
     shown
         .setSource(
             (request.getUndo() ? "the state before the last restore, " : "") + staged.description())
-        .setChanges(node.data().compare(staged, task))
+        .setTimeMillis(staged.time().map(Instant::toEpochMilli).orElse(0L))
+        .setChanges(preview.changes())
+        .addAllWarnings(otherCluster(staged))
         .addAllWarnings(staged.warnings())
+        .addAllWarnings(preview.warnings())
         .addAllWarnings(node.applications().silent(servers.keySet()));
     if (shown.getChanges().equals(DataChanges.getDefaultInstance())
         && state.getPhase() == RestoreState.Phase.DONE
         && state.getPosition() <= present) {
-      shown.clearPreview();
-    } else if (!ApplicationControl.isSupervised(servers)) {
+      // What is left out has to be accepted even so.
+      return new Plan(
+          (preview.leftOut().isEmpty() ? shown.clearPreview() : shown).build(),
+          (confirmed, later) -> RestoreReply.getDefaultInstance());
+    }
+    if (!ApplicationControl.isSupervised(servers)) {
       shown.addWarnings("Marmot does not run the application, so stop it yourself for the restore");
+    }
+    if (!request.getUndo() && ClusterRestore.continuesLast(state, staged)) {
+      shown.addWarnings(
+          "the command of the last restore was interrupted, so `marmot restore --undo` will return to the state before that one");
     }
     return new Plan(
         shown.build(),
-        later -> {
+        (confirmed, later) -> {
           restoring = true;
           try {
-            return new ClusterRestore(node, staged, state, request.getUndo(), later).run(folder);
+            return new ClusterRestore(node, preview, state, request.getUndo(), later)
+                .run(folder, confirmed.getWillAcknowledge());
           } finally {
             restoring = false;
           }
         });
+  }
+
+  private List<String> otherCluster(Restorable.Staged staged) throws IOException {
+    return NodeDirectory.readOnly(node.config().raft().directory())
+        .identity()
+        .filter(
+            own ->
+                !staged.cluster().isEmpty()
+                    && !own.getCluster().equals(staged.cluster())
+                    && !own.getFormerList().contains(staged.cluster()))
+        .map(
+            own ->
+                "ANOTHER CLUSTER made this backup: its id is %s, and that of %s is %s; check the backup and --cluster"
+                    .formatted(staged.cluster(), own.getClusterName(), own.getCluster()))
+        .stream()
+        .toList();
   }
 
   /** Empty if this node's own backup undoes the last restore. */
@@ -220,7 +270,7 @@ public final class RestoreCalls implements AutoCloseable {
               shown
                   .setSource("the present data, which the interrupted restore has not changed")
                   .build(),
-              later -> {
+              (confirmed, later) -> {
                 node.maintenance()
                     .advance(
                         state,
@@ -232,7 +282,11 @@ public final class RestoreCalls implements AutoCloseable {
     }
     return Optional.of(state.getKeptBy())
         .filter(keeper -> keeper != node.self())
-        .map(keeper -> new Plan(undoOn(keeper, true, task), later -> undoOn(keeper, false, later)));
+        .map(
+            keeper ->
+                new Plan(
+                    undoOn(keeper, true, task),
+                    (confirmed, later) -> undoOn(keeper, false, later)));
   }
 
   private RestoreReply undoOn(int keeper, boolean dry, LongWork.Task task) {

@@ -116,12 +116,20 @@ record RestoreSource(RestoreParts node, RestoreRequest request, Path scratch, Lo
     Retrieval.Restored done = retrieval.download(own, file);
     Restorable.Staged staged = node.data().stage(file, paths(), scratch);
     warnings.addAll(staged.warnings());
+    warnings.addAll(done.warnings());
+    if (!done.snapshot().history().equals(node.history().get())) {
+      warnings.add(
+          "ANOTHER CLUSTER, or this one before a recovery, wrote the history %s; check the store and --cluster"
+              .formatted(done.snapshot().history()));
+    }
     return new Restorable.Staged(
         staged.file(),
         staged.paths(),
         "position %d of %s in history %s"
             .formatted(done.position(), done.time(), done.snapshot().history()),
-        warnings);
+        warnings,
+        "",
+        Optional.of(done.time()));
   }
 
   private Archive withKey(Archive store) {

@@ -46,6 +46,8 @@ public record FromStore(NodeConfig config, Consumer<String> progress) {
       }
       TurnDealer.continueHistory(config, retrieval.base(point).history());
       Retrieval.Restored done = retrieval.restore(point, config.database());
+      done.warnings()
+          .forEach(it -> log.atWarn().addKeyValue("reason", it).log("restored data may be old"));
       log.atInfo()
           .addKeyValue("history", done.snapshot().history())
           .addKeyValue("position", done.position())

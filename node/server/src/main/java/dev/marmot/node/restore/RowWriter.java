@@ -1,0 +1,29 @@
+package dev.marmot.node.restore;
+
+import dev.marmot.sqlite.backup.SchemaRestore;
+import dev.marmot.sqlite.install.Restoration;
+import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Writes a backup over a database, in a restore and in its rehearsal. Immutable.
+ *
+ * @param withSchema false where each node keeps its own schema
+ */
+record RowWriter(Path database, SqliteReplicaStore store, boolean withSchema) {
+  /** On the thread that owns the store. */
+  void write(SqliteSnapshot backup, Restoration.Mode mode) {
+    TablePatterns excluded = store.options().excluded();
+    if (withSchema && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
+      Map<String, Long> differing = new HashMap<>(store.restore(backup, true));
+      differing.values().removeIf(rows -> rows == 0);
+      SchemaRestore.runWithRows(database, backup, excluded, differing.keySet());
+    }
+    var unused = store.restore(backup, mode);
+    SchemaRestore.raiseSequences(database, backup);
+  }
+}
