@@ -111,6 +111,13 @@ groups:
         annotations:
           summary: "A write to the directory replicated late, and a failover could have lost it"
           description: "Marmot has repaired it. marmot status names the file, and says what to do."
+      - alert: MarmotBackupUnchecked
+        expr: time() - max by (job) (marmot_store_checked_timestamp_seconds) > 86400 and on (job) marmot_sink_lag{sink="_snapshots"}
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup has passed its check for a day"
+          description: "marmot status says why, on the node that marmot feed status names for _snapshots."
       - alert: MarmotSinkFailing
         expr: marmot_sink_failing > 0
         for: 10m

@@ -156,6 +156,7 @@ final class Assembly {
     directory.address(config.member().address());
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
     late.peers().complete(peers);
+    dealer.compareClocks(peers::clocksAhead);
     Primaries primaries = availability.start(raft, meters);
     NodeParts node =
         new NodeParts(

@@ -154,6 +154,7 @@ final class MemberAssembly {
   MemberHealth watch(RaftNode raft, MemberData data, HistoryRecorder history) {
     PeerWatch peers = parts.add(new PeerWatch(raft, config.self(), start.identity(), format));
     latePeers.complete(peers);
+    dealer.compareClocks(peers::clocksAhead);
     List<Supplier<Optional<String>>> obstacles = new ArrayList<>(List.of(first::state));
     if (start.joining()) {
       Admission admission = parts.add(new Admission(raft, config, failed));

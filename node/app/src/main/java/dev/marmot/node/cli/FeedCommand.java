@@ -6,6 +6,8 @@ import dev.marmot.proto.v1.ReplaySinkRequest;
 import dev.marmot.proto.v1.SinkStatus;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.SinksRequest;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
@@ -36,6 +38,10 @@ final class FeedCommand {
                 : "no feed: %s%n".formatted(reply.getWaiting()));
     if (reply.getSinksCount() > 0) {
       sinks.appendTo(text);
+    }
+    if (reply.getCheckedMillis() > 0) {
+      text.append("the newest backup passed its check at ")
+          .append(Instant.ofEpochMilli(reply.getCheckedMillis()).truncatedTo(ChronoUnit.SECONDS));
     }
     return text.toString().stripTrailing();
   }

@@ -151,8 +151,20 @@ public record Archive(ObjectStore store, Packing packing) {
   public StoredFile save(
       Path snapshot, long position, String history, TablePatterns excluded, LongConsumer progress)
       throws IOException {
+    return save(snapshot, position, history, excluded, progress, true);
+  }
+
+  /** The same, with a choice whether it shares content with the last one. */
+  public StoredFile save(
+      Path snapshot,
+      long position,
+      String history,
+      TablePatterns excluded,
+      LongConsumer progress,
+      boolean shares)
+      throws IOException {
     try {
-      return new SnapshotUpload(this, snapshot, position, history, progress).run(excluded);
+      return new SnapshotUpload(this, snapshot, position, history, progress).run(excluded, shares);
     } catch (IOException e) {
       throw failure("write to", e);
     }

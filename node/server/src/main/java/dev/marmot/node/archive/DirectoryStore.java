@@ -66,6 +66,11 @@ record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
+  public boolean isFolder() {
+    return true;
+  }
+
+  @Override
   public void checkUnused() throws IOException {
     if (!Files.isDirectory(root)) {
       throw new IOException("there is no such directory; check the path");

@@ -1,18 +1,26 @@
 package dev.marmot.node.archive;
 
 import dev.marmot.node.archive.StoredFile.Sort;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -24,6 +32,9 @@ import java.util.stream.Stream;
  */
 public record Holdings(
     Map<StoredFile, Long> sizes, Map<StoredChunk, Long> chunks, Map<String, StoreHead> heads) {
+  /** By so much the clocks of two nodes may differ before a time counts as wrong. */
+  public static final Duration CLOCK_SLACK = Duration.ofHours(1);
+
   static Holdings of(Map<String, Long> names) {
     Map<StoredFile, Long> sizes =
         new TreeMap<>(
@@ -106,12 +117,78 @@ public record Holdings(
                     .isPresent());
   }
 
-  /** The oldest first. */
+  /** The oldest first: within a history by position, since a clock can be wrong. */
   public List<StoredFile> snapshots() {
-    return sizes.keySet().stream()
-        .filter(file -> file.is(Sort.SNAPSHOTS))
-        .sorted(Comparator.comparing(StoredFile::time))
+    List<StoredFile> byTime =
+        sizes.keySet().stream()
+            .filter(file -> file.is(Sort.SNAPSHOTS))
+            .sorted(Comparator.comparing(StoredFile::time))
+            .toList();
+    Map<String, Deque<StoredFile>> byPosition =
+        byTime.stream()
+            .sorted(Comparator.comparingLong(StoredFile::position))
+            .collect(
+                Collectors.groupingBy(
+                    StoredFile::history, Collectors.toCollection(ArrayDeque::new)));
+    return byTime.stream()
+        .map(it -> Objects.requireNonNull(byPosition.get(it.history())).remove())
         .toList();
+  }
+
+  /** The snapshots whose times contradict those of most others in their history. */
+  Set<StoredFile> misdated() {
+    Set<StoredFile> misdated = new HashSet<>();
+    for (List<StoredFile> history :
+        snapshots().stream().collect(Collectors.groupingBy(StoredFile::history)).values()) {
+      misdated.addAll(history);
+      longestInOrder(history).forEach(misdated::remove);
+    }
+    return misdated;
+  }
+
+  /**
+   * The most snapshots whose times do not go back; of equally many, those that end last in the
+   * list.
+   */
+  private static List<StoredFile> longestInOrder(List<StoredFile> snapshots) {
+    int[] length = new int[snapshots.size()];
+    int[] previous = new int[snapshots.size()];
+    int last = 0;
+    for (int i = 0; i < length.length; i++) {
+      Instant latest = snapshots.get(i).time().plus(CLOCK_SLACK);
+      previous[i] = -1;
+      for (int before = 0; before < i; before++) {
+        if (length[before] >= length[i] && snapshots.get(before).time().isBefore(latest)) {
+          length[i] = length[before];
+          previous[i] = before;
+        }
+      }
+      length[i]++;
+      last = length[i] >= length[last] ? i : last;
+    }
+    return IntStream.iterate(last, i -> i >= 0, i -> previous[i]).mapToObj(snapshots::get).toList();
+  }
+
+  /**
+   * The time of the last snapshot before the clock may have jumped ahead, or the backups have
+   * paused.
+   *
+   * @param after earlier leaps do not count
+   * @param far by so much two snapshots must be apart
+   */
+  public Optional<Instant> beforeLeap(String history, Instant after, Instant now, Duration far) {
+    List<Instant> times =
+        snapshots().stream()
+            .filter(it -> it.history().equals(history))
+            .map(StoredFile::time)
+            .filter(now.plus(CLOCK_SLACK)::isAfter)
+            .sorted()
+            .toList();
+    return IntStream.range(1, times.size())
+        .filter(
+            i -> times.get(i).isAfter(after) && times.get(i - 1).plus(far).isBefore(times.get(i)))
+        .mapToObj(i -> times.get(i - 1))
+        .findFirst();
   }
 
   /** The newest snapshot of those that will do. */

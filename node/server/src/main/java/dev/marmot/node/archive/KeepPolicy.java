@@ -58,11 +58,21 @@ public record KeepPolicy(int days, int weeks, int months) {
     Map<String, StoredFile> bases =
         new HashMap<>(); // from which the window's first moment is reached
     Set<StoredFile> kept = new HashSet<>();
+    Set<StoredFile> misdated = holdings.misdated();
     for (StoredFile snapshot : holdings.snapshots()) {
+      if (misdated.contains(snapshot)) {
+        continue;
+      }
       if (snapshot.time().isAfter(window)) {
         kept.add(snapshot);
       } else {
         bases.put(snapshot.history(), snapshot);
+      }
+    }
+    for (StoredFile snapshot : misdated) {
+      StoredFile base = bases.get(snapshot.history());
+      if (base == null || snapshot.position() >= base.position()) {
+        kept.add(snapshot);
       }
     }
     kept.addAll(bases.values());

@@ -39,6 +39,11 @@ public interface ObjectStore {
   /** Removes a folder and those below it, as far as they have no files. */
   void removeEmptyFolders(String folder) throws IOException;
 
+  /** Whether it is a path, which can mean another folder on each machine. */
+  default boolean isFolder() {
+    return false;
+  }
+
   /** For a store without Marmot's files: throws unless it is certainly there, and empty. */
   default void checkUnused() throws IOException {
     throw new IOException(

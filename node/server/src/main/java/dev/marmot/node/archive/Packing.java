@@ -80,6 +80,11 @@ public final class Packing {
     }
   }
 
+  /** False with public keys alone. */
+  boolean opensOwnFiles() {
+    return recipients.isEmpty() || !identities.isEmpty();
+  }
+
   /** With which the name of a packed file ends. */
   String suffix() {
     return recipients.isEmpty() ? ".zst" : ENCRYPTED;

@@ -46,7 +46,9 @@ final class RcloneStore implements ObjectStore {
     String first = remote.file(appearsWhole ? name : name + UNFINISHED);
     run(List.of(), "copyto", "--no-check-dest", file.toAbsolutePath().toString(), first);
     if (!appearsWhole) {
-      run(List.of(), "moveto", first, remote.file(name));
+      // Without times or hashes, as on WebDAV, rclone takes a target of equal size for the same
+      // file.
+      run(List.of(), "moveto", "--ignore-times", first, remote.file(name));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.marmot.node.archive;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * How far a restore goes. Immutable.
@@ -43,9 +44,11 @@ public record RestorePoint(
   /** The snapshot from which it is reached soonest; empty also if the history is ambiguous. */
   Optional<StoredFile> base(Holdings holdings) {
     List<String> meant = histories(holdings);
+    Set<StoredFile> misdated = time.isPresent() ? holdings.misdated() : Set.of();
     return holdings.newest(
         snapshot ->
-            meant.equals(List.of(snapshot.history()))
+            !misdated.contains(snapshot)
+                && meant.equals(List.of(snapshot.history()))
                 && includes(snapshot.position(), snapshot.time()));
   }
 }

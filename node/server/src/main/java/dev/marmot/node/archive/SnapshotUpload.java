@@ -20,7 +20,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import javax.crypto.Mac;
 import org.slf4j.Logger;
@@ -47,6 +49,7 @@ final class SnapshotUpload {
   private final CRC32C checksum = new CRC32C();
   private final List<StoredChunk> chunks = new ArrayList<>();
   private final Map<String, StoredChunk> byContent = new HashMap<>();
+  private final Map<String, Packed> stored = new TreeMap<>();
   private final List<String> batch = new ArrayList<>();
   private long batchBytes;
   private long bytes;
@@ -66,15 +69,20 @@ final class SnapshotUpload {
     this.progress = progress;
   }
 
-  /** A small database stays one file, which needs no tool but zstd. */
-  StoredFile run(TablePatterns excluded) throws IOException {
+  /**
+   * A small database stays one file, which needs no tool but zstd.
+   *
+   * @param shares whether it may use the chunks of the last snapshot
+   */
+  StoredFile run(TablePatterns excluded, boolean shares) throws IOException {
     boolean directory = BackupFile.isBackup(snapshot);
     boolean chunked = directory || Files.size(snapshot) > Archive.PART_BYTES;
     emptyScratch(); // a process may have been killed during its upload
     try {
       Optional<StoredFile> parent = Optional.empty();
       if (chunked) {
-        parent = putChunks(directory);
+        parent = shares ? findParent() : Optional.empty();
+        putChunks(directory);
       } else {
         putWhole();
       }
@@ -83,7 +91,8 @@ final class SnapshotUpload {
       Path json =
           Files.writeString(
               PrivateFiles.create(scratch.resolve("json")),
-              new StoredSnapshot(bytes, checksum.getValue(), excluded, directory, true, chunks)
+              new StoredSnapshot(
+                      bytes, checksum.getValue(), excluded, directory, true, chunks, stored)
                   .json());
       patiently(() -> archive.store().put(saved.name(), json));
       // A pruning deletes descriptions before it looks which chunks are needed, so one sees the
@@ -111,12 +120,11 @@ final class SnapshotUpload {
     }
     StoredFile part =
         new StoredFile(history, Sort.PARTS, position, 1, now, archive.packing().suffix());
+    stored.put(StoredSnapshot.belowHistory(part.name()), Packed.of(packed));
     patiently(() -> archive.store().put(part.name(), packed));
   }
 
-  /** Returns the snapshot whose chunks it has used again. */
-  private Optional<StoredFile> putChunks(boolean directory) throws IOException {
-    Optional<StoredFile> parent = findParent();
+  private void putChunks(boolean directory) throws IOException {
     Mac namer = archive.packing().namer(history);
     Chunker chunker =
         new Chunker(
@@ -135,19 +143,21 @@ final class SnapshotUpload {
     }
     chunker.endChunk();
     putBatch();
-    return parent;
+    stored
+        .keySet()
+        .retainAll(
+            chunks.stream()
+                .map(it -> StoredSnapshot.belowHistory(it.name()))
+                .collect(Collectors.toSet()));
   }
 
-  /** A chunk that the store has lost is uploaded again. */
+  /** Returns the snapshot whose chunks may be used again; not those that are lost or damaged. */
   private Optional<StoredFile> findParent() throws IOException {
     Holdings holdings = Holdings.of(archive.store().list());
     Optional<StoredFile> parent = holdings.newest(it -> it.history().equals(history));
     try {
       if (parent.isPresent()) {
-        archive.description(parent.get()).stream()
-            .flatMap(it -> it.chunks().stream())
-            .filter(holdings.chunks()::containsKey)
-            .forEach(chunk -> byContent.put(chunk.content(), chunk));
+        noteChunks(archive.existingDescription(parent.get(), "read"), holdings);
       }
     } catch (IOException e) {
       log.atWarn()
@@ -155,6 +165,27 @@ final class SnapshotUpload {
           .log("uploading all content: the last snapshot cannot be read");
     }
     return parent.filter(it -> !byContent.isEmpty());
+  }
+
+  private void noteChunks(StoredSnapshot parent, Holdings holdings) throws IOException {
+    Map<String, Long> listed = new HashMap<>();
+    for (StoredChunk chunk : parent.chunks()) {
+      if (parent.packed(chunk.name()).isPresent()) {
+        listed.put(chunk.name(), holdings.chunks().getOrDefault(chunk, 0L));
+      }
+    }
+    Map<String, String> faults = new StoreCheck(archive, scratch).faults(listed, parent);
+    if (!faults.isEmpty()) {
+      log.atWarn()
+          .addKeyValue("chunks", faults.size())
+          .log("content of the snapshot store is lost or damaged, uploading it again");
+    }
+    for (StoredChunk chunk : parent.chunks()) {
+      if (listed.containsKey(chunk.name()) && !faults.containsKey(chunk.name())) {
+        byContent.put(chunk.content(), chunk);
+      }
+    }
+    stored.putAll(parent.packed());
   }
 
   private void add(String content, byte[] data, int length) throws IOException {
@@ -169,6 +200,7 @@ final class SnapshotUpload {
       try (OutputStream out = archive.packing().pack(PrivateFiles.create(file))) {
         out.write(data, 0, length);
       }
+      stored.put(StoredSnapshot.belowHistory(chunk.name()), Packed.of(file));
       batch.add(chunk.name());
       batchBytes += length;
     }

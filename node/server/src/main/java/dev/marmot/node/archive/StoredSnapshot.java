@@ -7,7 +7,10 @@ import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * What is known of a snapshot in a store besides its name; it lies there as JSON. Immutable.
@@ -18,6 +21,8 @@ import java.util.List;
  * @param directory whether the file is the backup of a directory
  * @param current whether it is in the layout of format 5, with dated folders and chunks
  * @param chunks in place of parts; for a directory they hold a {@code BackupSequence}
+ * @param packed its parts or chunks, by their names below the history; earlier releases have
+ *     recorded none
  */
 record StoredSnapshot(
     long bytes,
@@ -25,7 +30,8 @@ record StoredSnapshot(
     TablePatterns excluded,
     boolean directory,
     boolean current,
-    List<StoredChunk> chunks) {
+    List<StoredChunk> chunks,
+    Map<String, Packed> packed) {
   private static final int FORMAT = 1;
 
   /** Keeps earlier releases from restoring a directory's backup as a database. */
@@ -34,7 +40,18 @@ record StoredSnapshot(
   /** Keeps them from restoring an older state, because they do not find the changes. */
   private static final int CURRENT_FORMAT = 3;
 
+  /** By its name in the store. */
+  Optional<Packed> packed(String name) {
+    return Optional.ofNullable(packed.get(belowHistory(name)));
+  }
+
+  static String belowHistory(String name) {
+    return name.substring(name.indexOf('/') + 1);
+  }
+
   String json() {
+    JsonObject files = new JsonObject();
+    packed.forEach((name, it) -> files.put(name, it.bytes() + " " + it.checksum()));
     return new JsonObject()
         .put("format", current ? CURRENT_FORMAT : directory ? DIRECTORY_FORMAT : FORMAT)
         .put("bytes", bytes)
@@ -42,6 +59,7 @@ record StoredSnapshot(
         .put("excluded", new JsonArray(excluded.globs()))
         .put("directory", directory)
         .put("chunks", new JsonArray(chunks.stream().map(StoredChunk::file).toList()))
+        .put("packed", files)
         .encodePrettily();
   }
 
@@ -62,10 +80,26 @@ record StoredSnapshot(
           format == CURRENT_FORMAT,
           texts(json, "chunks").stream()
               .map(name -> StoredChunk.parse(history, name).orElseThrow(DecodeException::new))
-              .toList());
-    } catch (DecodeException | ClassCastException e) {
+              .toList(),
+          packedFiles(json.getJsonObject("packed", new JsonObject())));
+    } catch (DecodeException | ClassCastException | NumberFormatException e) {
       throw new IOException("it is damaged", e);
     }
+  }
+
+  private static Map<String, Packed> packedFiles(JsonObject files) {
+    Map<String, Packed> packed = new HashMap<>();
+    files.forEach(
+        file -> {
+          String both = String.valueOf(file.getValue());
+          int blank = both.indexOf(' ');
+          packed.put(
+              file.getKey(),
+              new Packed(
+                  Long.parseLong(both.substring(0, Math.max(0, blank))),
+                  Long.parseLong(both.substring(blank + 1))));
+        });
+    return packed;
   }
 
   private static List<String> texts(JsonObject json, String field) {

@@ -2,6 +2,7 @@ package dev.marmot.node.feed;
 
 import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.Holdings;
+import dev.marmot.node.archive.StoreCheck;
 import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.StoreConfig;
 import dev.marmot.node.control.ControlException;
@@ -39,14 +40,27 @@ final class Archivist {
   private final Archive archive;
   private final SnapshotSaver saver;
   private final StoreOwner owner;
+  private final BackupCheck check;
+  private final SharedFolder folder;
+  private final WriterClocks clocks;
 
-  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver) {
-
+  Archivist(RetainedChanges parts, StoreConfig config, SnapshotSaver saver, WriterClocks clocks) {
+    this.clocks = clocks;
     this.owner = new StoreOwner(config, parts.book());
     this.parts = parts;
     this.config = config;
     this.archive = config.archive();
     this.saver = saver;
+    this.check =
+        new BackupCheck(
+            parts.config().self() + "-backup-check",
+            new StoreCheck(archive, Feed.directory(parts.config())));
+    this.folder = new SharedFolder(parts.config().self() + "-store-folder", archive, parts.book());
+  }
+
+  /** When this node last read the newest backup back without a fault; 0 for never. */
+  long checkedMillis() {
+    return check.goodMillis();
   }
 
   long snapshotMillis() {
@@ -54,7 +68,7 @@ final class Archivist {
   }
 
   Stream<String> warnings() {
-    return owner.warnings();
+    return Stream.of(owner.warnings(), check.warnings(), folder.warnings()).flatMap(it -> it);
   }
 
   /** Stores a snapshot now, on the saver's thread. */
@@ -76,7 +90,8 @@ final class Archivist {
                   snapshot.facts().getPositionIndex(),
                   history,
                   parts.config().replication().excluded(),
-                  done -> task.step("storing the snapshot", () -> done, () -> size));
+                  done -> task.step("storing the snapshot", () -> done, () -> size),
+                  !check.foundDamage());
           return SaveSnapshotReply.newBuilder().setFile(saved.name()).setBytes(size);
         });
   }
@@ -136,7 +151,7 @@ final class Archivist {
         long goal = span().newest();
         shipped = ship(history, cursor, shipped, goal, schedule.current);
         owner.shipped(history, shipped);
-        schedule.step(duty);
+        schedule.step(duty, history);
         if (schedule.hasBase) {
           parts.book().merge(duty.sink().toBuilder().setPosition(cursor.position()).build());
         }
@@ -144,6 +159,8 @@ final class Archivist {
           Thread.sleep(config.shipEvery().toMillis()); // the interval that was asked for
         }
       }
+    } finally {
+      check.stop();
     }
   }
 
@@ -159,6 +176,7 @@ final class Archivist {
                   cursor.position() >= goal && cursor.isBetweenPositions()
                       ? List.of()
                       : cursor.next());
+          pieces.replaceAll(clocks::correct);
           // Without an empty piece, a restore could not tell positions without changes from changes
           // that were not shipped. It has no time, so it never ends a restore to a point in time.
           if (pieces.isEmpty() && cursor.position() > stored) {
@@ -188,6 +206,9 @@ final class Archivist {
     private @Nullable CompletableFuture<SaveSnapshotReply> saving;
     private boolean failed;
 
+    /** Whether the last snapshot was made for a failed check; the next waits for its time. */
+    private boolean mended;
+
     /** Whether the newest snapshot keeps earlier releases from reading what follows it. */
     private boolean current;
 
@@ -200,8 +221,11 @@ final class Archivist {
       this.hasBase = !due.equals(Instant.MIN);
     }
 
-    void step(Duty duty) {
-      if (saving == null && (Instant.now().isAfter(due) || (!current && !failed))) {
+    void step(Duty duty, String history) {
+      boolean mends =
+          saving == null && hasBase && check.step(history) && check.hasFailed() && !mended;
+      if (saving == null && (isDue() || mends || (!current && !failed))) {
+        mended = mends;
 
         saving = save(SaveSnapshotRequest.getDefaultInstance()).toCompletableFuture();
       } else if (saving != null && saving.isDone()) {
@@ -213,6 +237,12 @@ final class Archivist {
       }
     }
 
+    /** Also when the clock has gone back. */
+    private boolean isDue() {
+      Instant now = Instant.now();
+      return now.isAfter(due) || due.isAfter(now.plus(config.every()).plus(Holdings.CLOCK_SLACK));
+    }
+
     private void finish(CompletableFuture<SaveSnapshotReply> saved, Duty duty) {
       due = Instant.now().plus(AFTER_FAILURE);
       try {
@@ -221,6 +251,7 @@ final class Archivist {
           due = Instant.now().plus(config.every());
         }
         current = true;
+        check.makeDue();
         if (hasBase) {
           owner.prune(saved.join().getFile());
         }

@@ -29,7 +29,8 @@ public final class DirectoryArchive implements AutoCloseable {
       TurnDealer dealer) {
     this.cuts = new CutSource(config, dealer.book(), replica);
     this.saver = new SnapshotSaver(config.self().toString(), backups, work);
-    this.archivist = config.feed().store().map(store -> new Archivist(cuts, store, saver));
+    this.archivist =
+        config.feed().store().map(store -> new Archivist(cuts, store, saver, dealer.clocks()));
     this.duties =
         new Duties(
             cuts,

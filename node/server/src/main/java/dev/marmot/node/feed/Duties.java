@@ -71,6 +71,10 @@ final class Duties implements AutoCloseable {
     loop.start();
   }
 
+  long checkedMillis() {
+    return archivist.map(Archivist::checkedMillis).orElse(0L);
+  }
+
   /** An operator has changed something. */
   void wake() {
     loop.wake();

@@ -45,7 +45,8 @@ public final class Feed implements AutoCloseable {
         new FeedParts(config, store.options(), store.charset(), mirror.view(), dealer.book());
     this.saver = saver;
     this.mirror = mirror;
-    this.archivist = config.feed().store().map(where -> new Archivist(parts, where, saver));
+    this.archivist =
+        config.feed().store().map(where -> new Archivist(parts, where, saver, dealer.clocks()));
     this.duties =
         new Duties(parts, raft, archivist, sink -> duty -> new Delivery(parts, sink, duty).run());
     this.sinks = new SinksHandler(parts, duties);

@@ -29,7 +29,8 @@ record SinksHandler(FeedParts parts, Duties duties) {
             .setHistory(parts.book().history())
             .setOldest(span.oldest())
             .setNewest(span.newest())
-            .setBytes(span.bytes());
+            .setBytes(span.bytes())
+            .setCheckedMillis(duties.checkedMillis());
     if (parts.config().feed().enabled()) {
       duties.candidates().values().forEach(sink -> reply.addSinks(status(duties, sink, span)));
     }

@@ -23,6 +23,8 @@ final class StoreOwner {
   /** An idle cluster rewrites its head after so many intervals of shipping. */
   private static final int IDLE_INTERVALS = 3;
 
+  private static final Duration LEAP = Duration.ofDays(2);
+
   private final StoreConfig config;
   private final Archive archive;
   private final SinkBook book;
@@ -53,7 +55,7 @@ final class StoreOwner {
             >= IDLE_INTERVALS) {
       rewrite(history, last.at(position));
     }
-    if (Instant.now().isAfter(lookAt)) {
+    if (Instant.now().isAfter(lookAt) || Instant.now().plus(lookEvery).isBefore(lookAt)) {
       // Most mistakes are made when a cluster is set up, and a listing can be long.
       lookEvery = Collections.min(List.of(lookEvery.multipliedBy(2), config.every()));
       var unused = look();
@@ -104,6 +106,7 @@ final class StoreOwner {
           "the snapshot store does not list %s; check whether its server truncates listings"
               .formatted(saved));
     }
+
     Set<String> incomplete = holdings.incomplete().collect(Collectors.toSet());
     new Pruning(
             archive,
@@ -111,7 +114,18 @@ final class StoreOwner {
             history ->
                 history.equals(book.history())
                     || (others.isEmpty() && !incomplete.contains(history)))
-        .run(holdings, Instant.now());
+        .run(holdings, plausibleTime(holdings));
+  }
+
+  /**
+   * A clock that is ahead would make all backups look old, so a leap counts only once it is old
+   * itself.
+   */
+  private Instant plausibleTime(Holdings holdings) {
+    Instant now = Instant.now();
+    Instant window = now.minus(Duration.ofDays(Math.max(1, config.keep().days())));
+    Duration far = Collections.max(List.of(LEAP, config.every().multipliedBy(2)));
+    return holdings.beforeLeap(book.history(), window, now, far).orElse(now);
   }
 
   Stream<String> warnings() {

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * What every node answers about the sinks while it leads the order log, also one without a feed.
@@ -27,6 +28,7 @@ public final class TurnDealer {
   private final CompletableFuture<RaftNode> raft;
   private final SinkBook book;
   private final Turns turns = new Turns();
+  private volatile Supplier<Map<Integer, Long>> clocksAhead = Map::of;
 
   /**
    * @param cluster its id
@@ -44,6 +46,15 @@ public final class TurnDealer {
     DurableFile.write(
         Files.createDirectories(Feed.directory(config)).resolve("sinks"),
         SinkStates.newBuilder().setContinues(history).build().toByteArray());
+  }
+
+  /** See {@link WriterClocks}. */
+  public void compareClocks(Supplier<Map<Integer, Long>> ahead) {
+    clocksAhead = ahead;
+  }
+
+  WriterClocks clocks() {
+    return new WriterClocks(() -> clocksAhead.get());
   }
 
   SinkBook book() {

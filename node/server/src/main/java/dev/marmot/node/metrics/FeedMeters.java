@@ -21,6 +21,9 @@ final class FeedMeters {
     Gauge.builder("marmot.feed.size.bytes", () -> feed.getBytes())
         .description("Size of the retained change feed")
         .register(registry);
+    Gauge.builder("marmot.store.checked.timestamp.seconds", () -> feed.getCheckedMillis() / 1e3)
+        .description("When this node last read the newest backup back without a fault; 0 for never")
+        .register(registry);
     lag =
         MultiGauge.builder("marmot.sink.lag")
             .description("Positions not yet confirmed by a sink or the snapshot store")

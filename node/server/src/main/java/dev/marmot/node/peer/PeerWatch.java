@@ -345,6 +345,17 @@ public final class PeerWatch implements AutoCloseable {
     return peer(new NodeId(node)).map(Peer::clockAheadMillis).orElse(0L);
   }
 
+  /** The same for all other members that it has heard, by their ids. */
+  public Map<Integer, Long> clocksAhead() {
+    Map<Integer, Long> ahead = new HashMap<>();
+    for (Member member : raft.members()) {
+      peer(member.id())
+          .filter(any -> !member.id().equals(self))
+          .ifPresent(it -> ahead.put(member.id().value(), it.clockAheadMillis()));
+    }
+    return ahead;
+  }
+
   /** What is known of another node; empty when it was never heard of. */
   public Optional<Peer> peer(NodeId node) {
     return Optional.ofNullable(peers.get(node));

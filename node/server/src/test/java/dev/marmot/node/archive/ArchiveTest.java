@@ -65,6 +65,27 @@ final class ArchiveTest {
         .contains(729L);
   }
 
+  @ParameterizedTest
+  @CsvSource({"400", "-400"})
+  void snapshotOfAWrongClock_isNoBaseForAMoment_andCostsNoOther(int days) {
+    Instant start = Instant.parse("2025-01-01T00:00:00Z");
+    Map<String, Long> store = new HashMap<>();
+    for (int day = 0; day < 7; day++) {
+      Instant time = start.plus(Duration.ofDays(day + (day == 5 ? days : 0)));
+      store.put(new StoredFile("h", Sort.SNAPSHOTS, day, 0, time, ".json").name(), 1L);
+      store.put(new StoredFile("h", Sort.CHANGES, day, day + 1, time, ".zst").name(), 1L);
+    }
+    Holdings holdings = Holdings.of(store);
+    assertThat(holdings.snapshots()).map(StoredFile::position).isSorted();
+    assertThat(
+            new RestorePoint(
+                    Optional.empty(), Optional.of(start.plus(Duration.ofDays(3))), Optional.empty())
+                .base(holdings)
+                .map(StoredFile::position))
+        .contains(3L);
+    assertThat(KeepPolicy.parse("7d").surplus(holdings, start.plus(Duration.ofDays(6)))).isEmpty();
+  }
+
   @Test
   void upload_goesOnWithWhatFailed_andIsNoSnapshotBefore(@TempDir Path directory) throws Exception {
     ObjectStore real = new DirectoryStore(directory.resolve("store"));

@@ -9,6 +9,7 @@ import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots of a real directory in an encrypted store. */
 @Tag("ci")
@@ -94,6 +97,57 @@ final class SharedContentTest {
     long stored = archive().store().list().values().stream().mapToLong(Long::longValue).sum();
     assertThat(stored).isBetween(8L * MIB, 9L * MIB);
     assertThat(restored(archive(), 29).resolve("photo8")).hasBinaryContent(photo(8));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"emptied", "removed", "flipped"})
+  void damagedChunk_failsTheCheck_andIsNotUsedAgain(String damage) throws IOException {
+    StoreCheck check = new StoreCheck(archive(), directory);
+    StoredChunk chunk =
+        archive().description(save(archive(), "first", 1)).orElseThrow().chunks().get(3);
+    check.run("h");
+    Path file = directory.resolve("store").resolve(chunk.name());
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length / 2] ^= 1;
+    Files.delete(file);
+    if (!damage.equals("removed")) {
+      Files.write(file, damage.equals("emptied") ? new byte[0] : bytes);
+    }
+    assertThatThrownBy(() -> check.run("h")).hasMessageContaining(chunk.name());
+
+    save(archive(), "first", 2);
+    check.run("h");
+    assertThat(archive().holdings().chunks())
+        .hasSize(
+            archive().description(save(archive(), "first", 3)).orElseThrow().chunks().size()
+                + (damage.equals("removed") ? 0 : 1));
+    assertThat(restored(archive(), 2).resolve("photo8")).hasBinaryContent(photo(8));
+  }
+
+  @Test
+  void damagedOrMissingChanges_failTheCheck() throws IOException {
+    StoreCheck check = new StoreCheck(archive(), directory);
+    save(archive(), "first", 1);
+    List<FeedPiece> pieces = List.of(FeedPiece.newBuilder().setPosition(2).setLast(true).build());
+    long shipped =
+        archive()
+            .ship(
+                "h",
+                1,
+                after -> after == 1 ? pieces : List.of(),
+                directory.resolve("shipment"),
+                true);
+    var unused = archive().putHead("h", archive().claim("h", "").at(shipped));
+    check.run("h");
+    Holdings holdings = archive().holdings();
+    Path file =
+        directory
+            .resolve("store")
+            .resolve(holdings.chain(holdings.snapshots().get(0)).get(0).name());
+    Files.write(file, Arrays.copyOf(Files.readAllBytes(file), (int) Files.size(file) - 1));
+    assertThatThrownBy(() -> check.run("h")).hasMessageContaining("/changes/");
+    Files.delete(file);
+    assertThatThrownBy(() -> check.run("h")).hasMessageContaining("after position 1 are missing");
   }
 
   @Test

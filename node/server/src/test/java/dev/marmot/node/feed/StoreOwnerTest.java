@@ -6,19 +6,47 @@ import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.KeepPolicy;
 import dev.marmot.node.archive.ObjectStore;
 import dev.marmot.node.archive.Packing;
+import dev.marmot.node.archive.StoredFile;
 import dev.marmot.node.config.StoreConfig;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a cluster writes to its store beside the backups. */
 final class StoreOwnerTest {
+  @ParameterizedTest
+  @CsvSource({"400, 9", "1, 8"})
+  void snapshotAfterALeapOfTheClock_prunesAsOfTheOneBefore(
+      int leap, int left, @TempDir Path directory) throws IOException {
+    Archive archive = new Archive(ObjectStore.at(directory.toString(), Map.of()), Packing.PLAIN);
+    SinkBook book = new SinkBook(directory.resolve("sinks"), "test");
+    book.nameHistory();
+    String name = "";
+    for (int day = 0; day <= 20; day++) {
+      Instant time =
+          Instant.now().minus(Duration.ofDays(day == 20 ? 0 : leap + 19 - day)).minusSeconds(60);
+      name =
+          new StoredFile(book.history(), StoredFile.Sort.SNAPSHOTS, day, 1, time, ".json", false)
+              .name();
+      archive.store().put(name, Files.writeString(directory.resolve("empty"), "{}"));
+    }
+    new StoreOwner(
+            new StoreConfig(
+                archive, Duration.ofDays(1), Duration.ofSeconds(10), KeepPolicy.parse("7d")),
+            book)
+        .prune(name);
+    assertThat(archive.holdings().snapshots()).hasSize(left);
+  }
+
   @Test
   void storeThatCannotOverwrite_causesAWarning_andStopsNoBackup(@TempDir Path directory)
       throws IOException {
