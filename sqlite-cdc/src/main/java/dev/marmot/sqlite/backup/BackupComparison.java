@@ -93,14 +93,24 @@ public final class BackupComparison {
       }
       Map<String, Rows> differing = new TreeMap<>((a, b) -> Sql.fold(a).compareTo(Sql.fold(b)));
       for (Declared table : tables.values()) {
-        differing.put(
-            table.name(),
-            table.isVirtual() ? comparison.ofVirtual(table) : comparison.ofTable(table.name()));
+        differing.put(table.name(), comparison.of(table));
       }
       differing.values().removeIf(rows -> rows.count() == 0);
       return differing;
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("compare the rows with " + backup.path(), e);
+    }
+  }
+
+  /** A table that cannot be read here, as without the application's collation, may differ. */
+  private Rows of(Declared table) throws SQLException {
+    try {
+      return table.isVirtual() ? ofVirtual(table) : ofTable(table.name());
+    } catch (SQLException e) {
+      if (!SqliteError.isStatementFault(e) || wanted.table(table.name()).isPresent()) {
+        throw e;
+      }
+      return new Rows(0, 1, 0, 0, false);
     }
   }
 

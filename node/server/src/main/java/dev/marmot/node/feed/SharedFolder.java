@@ -2,6 +2,7 @@ package dev.marmot.node.feed;
 
 import dev.marmot.node.archive.Archive;
 import dev.marmot.node.archive.StoreHead;
+import dev.marmot.proto.v1.SinkState;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -44,10 +45,11 @@ final class SharedFolder {
   }
 
   private void look() {
-    if (!book.get(Archivist.NAME).hasPosition()) {
+    SinkState stored = book.get(Archivist.NAME);
+    long shipped = stored.getPosition();
+    if (!stored.hasPosition() || shipped == SinkBook.LOST) {
       return;
     }
-    long shipped = book.get(Archivist.NAME).getPosition();
     try {
       Optional<StoreHead> head = archive.head(book.history());
       fault =
