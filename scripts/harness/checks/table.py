@@ -3,6 +3,8 @@
 A row lists the packages that the check always needs. An application or tool that an argument selects is installed
 by the check itself. Both take their versions from pins.py.
 """
+from typing import Union
+
 from .. import pins
 from .packages import Conda, Debian, Java25, Pip, program
 from .runner import CAMPAIGNS, CI, EXTENDED, LINT, SKIP_CODE, Check, Run
@@ -19,7 +21,7 @@ RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("rub
 MEDIAWIKI = [Debian("mediawiki", "test -d /usr/share/mediawiki"), Debian("php-sqlite3", "php -m | grep -q pdo_sqlite")]
 DOKUWIKI = [Debian("nginx", "test -x /usr/sbin/nginx"), Debian("php-fpm", "ls /usr/sbin/php-fpm*"),
             Debian("dokuwiki", "test -d /usr/share/dokuwiki")]
-SQLCIPHER = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER, importable=True)]
+SQLCIPHER: list[Union[Debian, Pip]] = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER, importable=True)]
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))

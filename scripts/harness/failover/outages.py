@@ -177,7 +177,7 @@ def all_writers(faults: list[str], home: Path) -> list[str]:
     """The commits of each node that has a link must reach a majority. Returns the problems."""
     nodes = [Machine(number, str(home / f"n{number}")) for number in (1, 2, 3)]
     introduce(nodes)
-    places, secret, problems = Places(*nodes), os.urandom(24).hex(), []
+    secret, problems = os.urandom(24).hex(), []
     cuts, preloaded = [it for it in faults if it not in OTHERS and whole_links(it)], power.library(str(home))
     with contextlib.ExitStack() as stack:
         for node in nodes:
@@ -189,7 +189,7 @@ def all_writers(faults: list[str], home: Path) -> list[str]:
         for fault in filter(DISKS.get, faults):
             _sick_leader(nodes, fault)
         for cut in cuts:
-            with cut_links(places, cut):
+            with cut_links(Places(*nodes), cut):
                 begun = time.monotonic()
                 for node in nodes:
                     with contextlib.closing(node.connect()) as db:
@@ -201,10 +201,15 @@ def all_writers(faults: list[str], home: Path) -> list[str]:
             if not served or outage > LIMIT - START:
                 problems.append(f"{cut}: a commit was not replicated for {outage:.1f} s")
             wait(lambda: all(node.barrier(5) for node in nodes), "every node to catch up")
-        for node in nodes:
-            with contextlib.closing(node.connect()) as db:
-                if (rows := db.execute("SELECT count(*) FROM t").fetchone()[0]) != len(nodes) * len(cuts):
-                    problems.append(f"{node.name} has {rows} of {len(nodes) * len(cuts)} rows")
+        return problems + _missing_rows(nodes, len(nodes) * len(cuts))
+
+
+def _missing_rows(nodes: list[Machine], written: int) -> list[str]:
+    problems = []
+    for node in nodes:
+        with contextlib.closing(node.connect()) as db:
+            if (rows := db.execute("SELECT count(*) FROM t").fetchone()[0]) != written:
+                problems.append(f"{node.name} has {rows} of {written} rows")
     return problems
 
 

@@ -11,7 +11,7 @@ import subprocess
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Callable
+from typing import Any, Callable
 
 from .. import command, network
 from ..command import expect
@@ -93,7 +93,7 @@ def _packages(home: Path) -> list[Path]:
     return [first, home / "next.deb"]
 
 
-def _status(machine: Machine, cluster: str) -> dict:
+def _status(machine: Machine, cluster: str) -> dict[str, Any]:
     return dict(json.loads(machine.do(f"marmot status --json --cluster {cluster} 2>/dev/null || true") or "{}"))
 
 

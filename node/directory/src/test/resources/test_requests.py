@@ -98,6 +98,7 @@ class Worker:
         return self.db
 
     def close(self):
+        """Also ends the last job."""
         if self.db:
             self.db.close()
         self.db = None

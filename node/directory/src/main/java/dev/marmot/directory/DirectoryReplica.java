@@ -144,8 +144,8 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
    * @param allFiles whether to look at the stamps of all files too, not only at databases
    */
   public CompletableFuture<Long> compareAsPrimary(boolean allFiles) {
-    return ask(() -> primary.map(it -> it.compare(allFiles)).orElseGet(this::flush))
-        .thenCompose(Function.identity());
+    return ask(() -> primary.map(it -> it.compare(allFiles)))
+        .thenCompose(begun -> begun.orElseGet(this::flush));
   }
 
   /** Has the primary do that for all files, and completes when this node has the result. */

@@ -162,6 +162,10 @@ final class StateMeters {
         "marmot.directory.partial.reads",
         "Comparisons of only the pages that a database's journal or log named",
         s -> s.getDirectory().getPartialReads());
+    scrubbing();
+  }
+
+  private void scrubbing() {
     gauge(
         "marmot.directory.comparison.age.seconds",
         "Age of the oldest partial read that the primary has yet to check",

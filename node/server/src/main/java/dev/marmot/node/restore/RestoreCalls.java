@@ -202,15 +202,8 @@ public final class RestoreCalls implements AutoCloseable {
             : new RestoreSource(node, request, folder, task).stage(present);
     checkInterrupted(state, staged, servers.keySet());
     Restorable.Preview preview = node.data().preview(staged, task);
-    shown
-        .setSource(
-            (request.getUndo() ? "the state before the last restore, " : "") + staged.description())
-        .setTimeMillis(staged.time().map(Instant::toEpochMilli).orElse(0L))
-        .setChanges(preview.changes())
-        .addAllWarnings(otherCluster(staged))
-        .addAllWarnings(staged.warnings())
-        .addAllWarnings(preview.warnings())
-        .addAllWarnings(node.applications().silent(servers.keySet()));
+    describe(preview, request.getUndo(), shown);
+    shown.addAllWarnings(node.applications().silent(servers.keySet()));
     if (shown.getChanges().equals(DataChanges.getDefaultInstance())
         && state.getPhase() == RestoreState.Phase.DONE
         && state.getPosition() <= present) {
@@ -237,6 +230,18 @@ public final class RestoreCalls implements AutoCloseable {
             restoring = false;
           }
         });
+  }
+
+  private void describe(Restorable.Preview preview, boolean undo, RestoreReply.Builder shown)
+      throws IOException {
+    Restorable.Staged staged = preview.staged();
+    shown
+        .setSource((undo ? "the state before the last restore, " : "") + staged.description())
+        .setTimeMillis(staged.time().map(Instant::toEpochMilli).orElse(0L))
+        .setChanges(preview.changes())
+        .addAllWarnings(otherCluster(staged))
+        .addAllWarnings(staged.warnings())
+        .addAllWarnings(preview.warnings());
   }
 
   private List<String> otherCluster(Restorable.Staged staged) throws IOException {

@@ -44,7 +44,7 @@ class ApplicationRunTest {
   private final ScriptedAccess access = new ScriptedAccess();
   private final List<ApplicationRun> runs = new ArrayList<>();
   private final List<Duration> pauses = new ArrayList<>();
-  private ApplicationCommand command;
+  private final List<ApplicationCommand> commands = new ArrayList<>();
   private Optional<String> stop = Optional.empty();
 
   ApplicationRunTest(boolean cgroup) {
@@ -94,7 +94,7 @@ class ApplicationRunTest {
 
     run.stop("TERM", AMPLE);
 
-    command.stopAbandoned();
+    commands.get(commands.size() - 1).stopAbandoned();
 
     assertThat(folder.resolve("events")).hasContent("60\nsaved");
     assertThat(run.stopFailure()).isEmpty();
@@ -105,8 +105,8 @@ class ApplicationRunTest {
     stop = Optional.of("echo $MARMOT_TERM $MARMOT_STOP_SECONDS >>$FOLDER/events");
     var unused = start("echo $$ >ready; sleep 600");
 
-    command.stopAbandoned();
-    command.stopAbandoned();
+    commands.get(commands.size() - 1).stopAbandoned();
+    commands.get(commands.size() - 1).stopAbandoned();
 
     assertThat(folder.resolve("events")).hasContent("1 0");
   }
@@ -189,7 +189,7 @@ class ApplicationRunTest {
             Optional.empty(),
             Optional.empty(),
             Optional.empty());
-    command =
+    ApplicationCommand command =
         new ApplicationCommand(
             config,
             new NodeId(2),
@@ -197,6 +197,7 @@ class ApplicationRunTest {
             Cgroup.own().filter(own -> cgroup),
             folder.resolve("stop-due"));
     access.become(WriterRole.WRITER, 0, true);
+    commands.add(command);
     ApplicationRun run = ApplicationRun.start(command, 1, access, () -> {});
     runs.add(run);
     until(() -> size("ready") > 0);
