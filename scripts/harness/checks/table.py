@@ -74,7 +74,7 @@ CHECKS = (
     # After verify, the phase test would compile again: modules then depend on folders, not on jars.
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
           f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
-          [Run(CI, 480)]),
+          [Run(CI, 140)]),
     Check("java25", "the probing of SQLite's locks, which Java 17 cannot do",
           'mvn -B package -pl node/engine -am "-Djvm=$JAVA_25" -Dtest=ReadLocksTest,OpenTransactionsTest',
           [*CLUSTER, Java25()],

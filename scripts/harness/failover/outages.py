@@ -201,7 +201,8 @@ def all_writers(faults: list[str], home: Path) -> list[str]:
             if not served or outage > LIMIT - START:
                 problems.append(f"{cut}: a commit was not replicated for {outage:.1f} s")
             wait(lambda: all(node.barrier(5) for node in nodes), "every node to catch up")
-        return problems + _missing_rows(nodes, len(nodes) * len(cuts))
+        problems += _missing_rows(nodes, len(nodes) * len(cuts))
+    return problems
 
 
 def _missing_rows(nodes: list[Machine], written: int) -> list[str]:
