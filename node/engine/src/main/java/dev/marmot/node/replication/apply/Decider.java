@@ -12,8 +12,10 @@ import dev.marmot.sqlite.DecisionLog.Event;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -22,6 +24,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the rows of one change set to the mirror, so that all constraints hold afterwards
@@ -82,6 +86,7 @@ final class Decider {
     Map<Change, RowImage> inserts = new LinkedHashMap<>();
     rows.stream()
         .filter(this::isInsert)
+        .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
         .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
     inserts.forEach(this::replaceOccupant);
 
@@ -92,7 +97,7 @@ final class Decider {
       orphans.check(written);
       written = draft.fit().write(unique);
     }
-    history.add(draft);
+    history.add(draft, contended ? arrivals() : Stream.empty());
     rows.stream()
         .map(tx::row)
         .filter(
@@ -109,17 +114,32 @@ final class Decider {
         && (row.edit().kind() == Edit.Kind.INSERT || formerKeys.containsKey(row.keyHash()));
   }
 
-  /** A row can have changed its key several times since its last change set. */
+  /** The keys of inserts, and of the patches that bring a removed row back. */
+  private Stream<RowImage> arrivals() {
+    return Stream.concat(
+            sent.values().stream().filter(this::isInsert),
+            draft.fit().changes().stream().filter(Change::isNew).map(Change::wanted))
+        .map(RowImage::keyOnly)
+        .distinct();
+  }
+
+  /** A row can have changed its key several times, and another row can have got its former key. */
   private void pair(RowImage first) {
-    RowImage last = first.edit().kind() == Edit.Kind.DELETE ? first : null;
-    for (int steps = sent.size();
-        last != null && !last.edit().newKey().isEmpty() && steps > 0;
-        steps--) {
-      last = sent.get(tx.under(last, last.edit().newKey()).keyHash());
+    RowImage last = first.edit().replaces() ? next(first) : null;
+    for (int steps = sent.size(); last != null && last.tombstone() && steps > 0; steps--) {
+      last = last.edit().replaces() ? null : next(last);
     }
     if (last != null && !last.tombstone()) {
-      formerKeys.putIfAbsent(last.keyHash(), first);
+      formerKeys.putIfAbsent(
+          last.keyHash(),
+          first.tombstone() ? first : first.keyOnly().edited(Edit.DELETE, first.over()));
     }
+  }
+
+  private @Nullable RowImage next(RowImage row) {
+    return row.edit().newKey().isEmpty()
+        ? null
+        : sent.get(tx.under(row, row.edit().newKey()).keyHash());
   }
 
   private Resolution resolve(RowImage image) {
@@ -145,20 +165,48 @@ final class Decider {
   /** The same for an update or delete, whose row the mirror may have put under another key. */
   private Resolution locate(RowImage image) {
     Resolution one = resolve(image);
-    Optional<Event> gone = departure(one).filter(it -> it.kind() == Event.Kind.CORRECTED);
+    Event gone = correction(one.sent()).orElse(null);
+    if (gone == null) {
+      return one;
+    }
+    boolean moves = gone.kind() == Event.Kind.CORRECTED && !gone.after().tombstone();
     Optional<RowImage> there =
-        gone.flatMap(history::successor)
-            .filter(
-                it -> Optional.ofNullable(sent.get(it.keyHash())).map(this::isInsert).orElse(true))
+        history
+            .successor(gone)
+            .filter(it -> moves && !isWritten(it))
             .flatMap(it -> tx.row(it).stored());
     if (there.isEmpty()) {
-      return one;
+      // Only a removed new row can come back, and only under a free key.
+      boolean free = !moves && Outcomes.ordered(one).tombstone();
+      return free || one.effect() == Effect.DROPPED ? one : dropped(one);
     }
     outcomes.ignored(one);
     RowImage moved = tx.under(one.sent(), there.get().key());
     RowState key =
         new RowState(new Race(true, false, window.originOf(moved), null), there.get(), null);
     return resolver.resolve(moved, key, states.checks(tx.row(moved), key));
+  }
+
+  /** Present if the mirror has not left the origin's row under that key. */
+  private Optional<Event> correction(RowImage key) {
+    return contended
+        ? history.departure(key).filter(it -> it.kind().isOfOrigin())
+        : Optional.empty();
+  }
+
+  /** Whether the change set also writes the ordered row under its present key. */
+  private boolean isWritten(RowImage key) {
+    RowImage image = sent.get(key.keyHash());
+    return image != null
+        && (image.tombstone() ? image.edit().replaces() : !isInsert(image) || next(image) != null)
+        && correction(key).isEmpty();
+  }
+
+  private Resolution dropped(Resolution one) {
+    WriterEntry mirror =
+        new WriterEntry(applying.position(), WriterEntry.Sort.DELETED.in(0), 0, 0, new long[0]);
+    Race race = new Race(true, false, 0, mirror);
+    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one), null), null);
   }
 
   /** How the row that an update or delete means has left its key; empty if it has not. */
@@ -223,7 +271,7 @@ final class Decider {
     RowImage wanted = change.wanted();
     ReplicaRow row = tx.row(wanted);
     if (contended
-        && !wanted.tombstone()
+        && !change.row().tombstone()
         && target.isAlteredAfter(row, origin(), applying.changes().base())
         && target.violatesCheck(row)) {
       if (change.isNew()) {
@@ -242,12 +290,14 @@ final class Decider {
     RowImage row = one.sent().content();
     RowImage ordered = Outcomes.ordered(one);
     RowImage formerKey = formerKeys.get(image.keyHash());
-    Optional<Change> moved = formerKey == null ? Optional.empty() : changeKey(formerKey, one);
-    if (moved.isPresent()) {
-      return moved;
+    if (formerKey != null) {
+      return Optional.of(changeKey(formerKey, one));
     }
     boolean another =
-        !ordered.sameContent(row) && (image.reusesKey() || (contended && history.isInserted(row)));
+        !ordered.tombstone()
+            && !ordered.sameContent(row)
+            && (image.reusesKey()
+                || (contended && (history.isInserted(row) || history.isMisplaced(row))));
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
       Change change = checked(draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE)));
       outcomes.add(one, Optional.of(change), true);
@@ -257,39 +307,40 @@ final class Decider {
     return Optional.empty();
   }
 
-  /**
-   * The first change of a key wins over a later one, and any change of it over a delete.
-   *
-   * @return empty if the row counts as new
-   */
-  private Optional<Change> changeKey(RowImage formerKey, Resolution arrived) {
+  /** The first change of a key wins over a later one, and any change of it over a delete. */
+  private Change changeKey(RowImage formerKey, Resolution arrived) {
     Resolution left = locate(formerKey);
-    RowImage row = arrived.sent().content();
+    Change change;
     if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
-      Optional<Change> change = Optional.of(add(left, row));
-      outcomes.add(left, change, left.sent().keyHash() == formerKey.keyHash());
-      outcomes.add(arrived, change, true);
-      return change;
+      change = add(left, arrived.sent().content());
+      boolean vacated = Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone();
+      outcomes.add(
+          left, Optional.of(change), vacated && left.sent().keyHash() == formerKey.keyHash());
+    } else {
+      outcomes.ignored(left);
+      change = changeKeyLate(left, arrived);
     }
-    outcomes.ignored(left);
+    outcomes.add(arrived, Optional.of(change), true);
+    return change;
+  }
+
+  /** The row had left its former key already. If it was deleted, it comes back as a new row. */
+  private Change changeKeyLate(Resolution left, Resolution arrived) {
+    RowImage row = arrived.sent().content();
     Optional<Event> gone = departure(left);
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> tx.row(it).stored().isPresent());
-    if (first.isEmpty()) {
-      if (left.effect() == Effect.DROPPED) {
-        lostDelete(left.sent(), window.originOf(left.sent()), origin());
-      }
-      return Optional.empty();
+    if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
+      return add(arrived, row);
     }
-    Change change;
-    if (first.get().keyHash() == row.keyHash()) {
-      change = add(arrived, row);
-    } else {
-      change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));
+    Change change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));
+    gone.ifPresent(it -> draft.departed(change, it));
+    if (first.isPresent()) {
       draft.displace(change, window.originOf(first.get()), first);
+    } else if (left.effect() == Effect.DROPPED) {
+      lostDelete(left.sent(), window.originOf(left.sent()), origin());
     }
-    outcomes.add(arrived, Optional.of(change), true);
-    return Optional.of(change);
+    return checked(change);
   }
 
   /**
@@ -303,6 +354,9 @@ final class Decider {
       return;
     }
     RowImage occupant = stored.get();
+    if (contended && history.isMisplaced(occupant)) {
+      return; // it has no other key to go to, so the insert yields
+    }
     if (!contended || !history.isInserted(row)) {
       draft.fit().add(new Change(occupant, occupant.keyOnly(), Change.Source.WRITE));
       return;

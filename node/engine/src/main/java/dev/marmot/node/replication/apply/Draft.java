@@ -4,6 +4,7 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.DecisionLog.Event;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.RowImage;
@@ -35,6 +36,8 @@ final class Draft {
   private final Map<Change, List<Consequence>> consequences = new HashMap<>();
   private final Map<Change, RowImage> survivors = new HashMap<>();
   private final Map<Change, Conflict> notUndone = new LinkedHashMap<>();
+
+  private final Map<Change, Event> departures = new HashMap<>();
 
   /** The new rows that another insert has replaced, each with whether its children pass to that. */
   private final Map<Change, Boolean> replaced = new HashMap<>();
@@ -173,6 +176,15 @@ final class Draft {
     log(change, change.row().edited(Edit.INSERT, false), Reason.DISPLACED, winner, now);
     now.ifPresent(key -> survivors.put(change, key.keyOnly()));
     set(change, change.wanted().keyOnly());
+  }
+
+  /** This new row is an old one under another key, but had left its former key by that event. */
+  void departed(Change change, Event event) {
+    departures.put(change, event);
+  }
+
+  Optional<Event> departure(Change change) {
+    return Optional.ofNullable(departures.get(change));
   }
 
   /** The key of the row that stands for a removed one. */

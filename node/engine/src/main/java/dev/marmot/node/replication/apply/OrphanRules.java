@@ -143,8 +143,13 @@ final class OrphanRules {
             .filter(it -> !it.tombstone())
             .or(() -> draft.survivor(parent).flatMap(draft::present)),
         !vacancy.isFormer() || child.reference().names(child.values(), parent.wanted()),
-        draft.passesChildren(parent),
+        draft.passesChildren(parent) && isTaken(child),
         origin);
+  }
+
+  /** A row that replaces the parent under its key need not have the values that the child names. */
+  private static boolean isTaken(Child child) {
+    return child.reference().parent(child.values()).isPresent();
   }
 
   private Optional<Fate> earlierFate(Child child, boolean taken) {
@@ -176,7 +181,8 @@ final class OrphanRules {
     Change change = draft.of(child.row());
     OnDelete action = child.reference().onDelete();
     boolean isNew = change.isNew() || (change.isDerived() && history.isNew(change.former()));
-    boolean replaced = fate.vacancy().map(Vacancy::parent).filter(draft::isReplaced).isPresent();
+    boolean replaced =
+        fate.vacancy().map(Vacancy::parent).filter(draft::isReplaced).isPresent() && isTaken(child);
     if (action.remedy() == Remedy.REPORT || fate.passes() || (replaced && !isNew)) {
       draft.log(change, child.row().plain(), Reason.ORPHANED, fate.winner(), Optional.empty());
       if (action.remedy() != Remedy.REPORT && !fate.passes()) {

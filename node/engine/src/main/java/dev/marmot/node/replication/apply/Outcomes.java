@@ -119,15 +119,17 @@ final class Outcomes {
     return now.equals(before)
         ? Optional.of(row.edited(Edit.WHOLE, false))
             .filter(it -> !it.sameContent(now.get().former()))
-        : Optional.of(row.edited(Edit.INSERT, false));
+        : Optional.of(row.edited(Edit.INSERT, false))
+            .map(image -> before.map(it -> linked(image, it)).orElse(image));
   }
 
-  /** A tombstone names the key that its row has instead, so that a file changes both together. */
+  /** Names the key that the change's row has instead, so that a file changes both together. */
   private static RowImage linked(RowImage image, Change change) {
     RowImage row = change.row();
-    return image.tombstone() && !row.tombstone()
-        ? image.edited(new Edit(Edit.Kind.DELETE, List.of(), row.key()), false)
-        : image;
+    Edit.Kind kind = image.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT;
+    return row.tombstone() || row.keyHash() == image.keyHash()
+        ? image
+        : image.edited(new Edit(kind, List.of(), row.key()), false);
   }
 
   /** The {@link Resolver}'s entries, less those of values that are back since. */
@@ -161,8 +163,12 @@ final class Outcomes {
     if (earlier == null || entry.reason() == Reason.EQUAL) {
       return Optional.of(entry);
     }
+    if (Change.same(earlier.row(), earlier.former())) {
+      // A whole row can equal the ordered one by chance, although each has its own increments.
+      return Optional.of(entry.with(entry.losing(), Reason.EQUAL))
+          .filter(it -> !earlier.isDerived() && !earlier.wanted().tombstone());
+    }
     boolean returned = earlier.isDerived() && Change.moves(earlier.former(), earlier.row());
-    return Optional.of(returned ? entry.with(entry.losing(), Reason.UNDONE) : entry)
-        .filter(it -> !Change.same(earlier.row(), earlier.former()));
+    return Optional.of(returned ? entry.with(entry.losing(), Reason.UNDONE) : entry);
   }
 }

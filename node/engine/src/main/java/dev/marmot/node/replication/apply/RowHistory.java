@@ -13,7 +13,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -90,22 +89,34 @@ final class RowHistory {
     return changes.base() + 1 < window.start();
   }
 
-  /** Whether the origin has put another row under the key since that event. */
-  private boolean isOwnSince(RowImage key, Event event) {
-    WriterEntry insert = window.unseenReplacer(key.keyHash(), event.position() - 1, 0, -1);
-    return insert != null
-        && insert.sort() == WriterEntry.Sort.INSERTED
-        && insert.file() == changes.file()
-        && (!event.kind().isOfOrigin() || insert.position() > event.position());
-  }
-
   /** How the row that the origin has under a key has left it. */
   Optional<Event> departure(RowImage key) {
-    return unseen(key)
-        .filter(it -> !it.before().tombstone() && it.before().keyHash() == key.keyHash())
-        .filter(it -> it.after().tombstone() || it.after().keyHash() != key.keyHash())
-        .filter(it -> !isOwnSince(key, it))
-        .findFirst();
+    Event found = null;
+    for (Event event : log.ofKey(key.keyHash())) {
+      if (event.before().keyHash() != key.keyHash()) {
+        continue;
+      }
+      if (isMark(event)) {
+        found = event.file() == changes.file() ? null : found;
+      } else if (leaves(event)
+          && isUnseen(event)
+          && (event.kind().isOfOrigin() ? event.position() > shown(key) : found == null)) {
+        found = event;
+      }
+    }
+    return Optional.ofNullable(found).map(this::fitted);
+  }
+
+  /**
+   * It says that its origin has put another row under the key, which earlier events do not mean.
+   */
+  private static boolean isMark(Event event) {
+    return event.before().tombstone() && event.after().tombstone();
+  }
+
+  private static boolean leaves(Event event) {
+    return !event.before().tombstone()
+        && (event.after().tombstone() || Change.moves(event.before(), event.after()));
   }
 
   /** How the row that the origin means by a reference has given up those values. */
@@ -136,20 +147,39 @@ final class RowHistory {
 
   /** The key that the row of an event has now; empty if it is gone. */
   Optional<RowImage> successor(Event event) {
+    return Optional.of(last(event).after())
+        .filter(it -> !it.tombstone())
+        .map(it -> tx.row(it.keyOnly()).image());
+  }
+
+  /** The newest event of the same row. */
+  private Event last(Event event) {
     Event last = event;
-    while (!last.after().tombstone()) {
-      Event known = last;
+    while (true) {
+      long id = last.id();
+      long hash = last.after().tombstone() ? grave(last).keyHash() : last.after().keyHash();
       Optional<Event> next =
-          log.ofKey(known.after().keyHash()).stream()
-              .filter(it -> it.id() > known.id() && !it.kind().isOfOrigin())
-              .filter(it -> it.before().keyHash() == known.after().keyHash())
+          log.ofKey(hash).stream()
+              .filter(it -> it.id() > id && !it.kind().isOfOrigin() && !isMark(it))
+              .filter(it -> it.before().keyHash() == hash)
               .findFirst();
       if (next.isEmpty()) {
-        return Optional.of(tx.row(known.after().keyOnly()).image());
+        return last;
       }
       last = next.get();
     }
-    return Optional.empty();
+  }
+
+  /** Stands for the key of a deleted row, which a concurrent change of its key can bring back. */
+  private static RowImage grave(Event delete) {
+    return delete
+        .after()
+        .under(delete.after().key(), ~delete.after().keyHash() + delete.position());
+  }
+
+  /** Stands between two keys of a row, so that rows can exchange their keys. */
+  private static RowImage transit(RowImage former) {
+    return former.under(former.key(), ~former.keyHash());
   }
 
   /** The events by which a stored row has got its key and references, the newest first. */
@@ -163,9 +193,12 @@ final class RowHistory {
       Optional<Event> step =
           unseen(key)
               .filter(it -> it.id() < limit && it.kind() != Event.Kind.JOINED)
-              .filter(it -> it.after().keyHash() == hash)
+              .filter(it -> !isMark(it))
+              .filter(it -> it.after().keyHash() == hash || !it.kind().isOfOrigin())
               .reduce((older, newer) -> newer);
-      if (step.isEmpty() || step.get().after().tombstone()) {
+      if (step.isEmpty()
+          || step.get().after().tombstone()
+          || step.get().after().keyHash() != hash) {
         return steps;
       }
       steps.add(step.get());
@@ -179,7 +212,15 @@ final class RowHistory {
     return window.insertedAt(row.keyHash(), shown(row), changes.origin(), changes.file()) >= 0;
   }
 
-  /** The same, but not for an old row that has got another key. */
+  /**
+   * Whether the origin has given a stored row another key, and has not seen that this has failed.
+   */
+  boolean isMisplaced(RowImage row) {
+    return steps(row).stream()
+        .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
+  }
+
+  /** Like {@link #isInserted}, but not for an old row that has got another key. */
   boolean isNew(RowImage row) {
     return isInserted(row)
         && steps(row).stream().noneMatch(it -> Change.moves(it.before(), it.after()));
@@ -188,22 +229,37 @@ final class RowHistory {
   /**
    * Adds what later change sets need to know. A row leaves a key before another one arrives there,
    * so that no event is taken for a later one of that row.
+   *
+   * @param arrivals the keys under which the origin has put other rows
    */
-  void add(Draft draft) {
+  void add(Draft draft, Stream<RowImage> arrivals) {
     Fit fit = draft.fit();
-    fit.changes().stream()
-        .sorted(
-            Comparator.comparing(it -> !it.row().tombstone() && fit.formerly(it.row()).isPresent()))
-        .forEach(it -> addChange(it, draft));
+    List<Runnable> arrive = new ArrayList<>();
+    for (Change change : fit.changes()) {
+      RowImage former = change.former();
+      RowImage row = change.row();
+      Optional<Event> delete = draft.departure(change).filter(it -> !row.tombstone());
+      if (delete.isPresent()) {
+        RowImage grave = grave(last(delete.get()));
+        arrive.add(() -> addChange(change, grave, row, draft));
+      } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
+        addChange(change, former, transit(former), draft);
+        arrive.add(() -> addChange(change, transit(former), row, draft));
+      } else if (matters(former, row)) {
+        addChange(change, former, row, draft);
+      }
+    }
+    arrive.forEach(Runnable::run);
+    arrivals
+        .filter(key -> departure(key).isPresent())
+        .map(RowImage::keyOnly)
+        .forEach(key -> add(changes.file(), Event.Kind.CHANGED, key, key, draft));
     fit.changes().forEach(it -> addCorrection(it, draft));
   }
 
-  private void addChange(Change change, Draft draft) {
-    RowImage row = change.row();
-    if (!change.isNew() && matters(change.former(), row)) {
-      Event.Kind kind = draft.passesChildren(change) ? Event.Kind.REPLACED : Event.Kind.CHANGED;
-      add(change.isDerived() ? 0 : changes.file(), kind, change.former(), row, draft);
-    }
+  private void addChange(Change change, RowImage before, RowImage after, Draft draft) {
+    Event.Kind kind = draft.passesChildren(change) ? Event.Kind.REPLACED : Event.Kind.CHANGED;
+    add(change.isDerived() ? 0 : changes.file(), kind, before, after, draft);
   }
 
   private void addCorrection(Change change, Draft draft) {
@@ -211,7 +267,13 @@ final class RowHistory {
     RowImage wanted = change.wanted();
     Optional<RowImage> survivor = draft.survivor(change).flatMap(draft::present);
     if (survivor.isPresent()) {
-      add(changes.file(), Event.Kind.JOINED, wanted, survivor.get(), draft);
+      boolean same = draft.departure(change).isPresent();
+      add(
+          changes.file(),
+          same ? Event.Kind.CORRECTED : Event.Kind.JOINED,
+          wanted,
+          survivor.get(),
+          draft);
     } else if (!change.isDerived()
         && (wanted.tombstone() != row.tombstone() || matters(wanted, row))) {
       add(changes.file(), Event.Kind.CORRECTED, wanted, row, draft);
@@ -220,7 +282,7 @@ final class RowHistory {
 
   private boolean matters(RowImage before, RowImage after) {
     if (before.tombstone() || after.tombstone()) {
-      return !before.tombstone() && !constraints.to(before.table()).isEmpty();
+      return !before.tombstone();
     }
     return Change.moves(before, after)
         || constraints.from(after.table()).stream()
