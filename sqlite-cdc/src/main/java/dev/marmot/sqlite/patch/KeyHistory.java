@@ -66,6 +66,9 @@ final class KeyHistory {
   private long write;
   private long update;
 
+  /** The newest UPDATE, also if other writes have followed. */
+  private long anyUpdate;
+
   /** Since this one, the local row is not based on the ordered row. */
   private long detached;
 
@@ -165,6 +168,7 @@ final class KeyHistory {
     }
     if (effect != ChangeLog.Effect.UNKNOWN) {
       update = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate() ? seq : 0;
+      anyUpdate = Math.max(anyUpdate, update);
     }
   }
 
@@ -397,6 +401,18 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
+  /** Whether an UPDATE follows this change log row. */
+  boolean updatedAfter(long seq) {
+    return anyUpdate > seq;
+  }
+
+  /**
+   * Whether a write is part of the local row, and the change sets up to a change log row lack it.
+   */
+  boolean isUnsent(long seq, long maxSeq) {
+    return seq > Math.max(detached, covered(maxSeq));
+  }
+
   /** Whether an INSERT or REPLACE follows this change log row. */
   boolean insertedAfter(long seq) {
     return insert > seq;
@@ -471,7 +487,7 @@ final class KeyHistory {
     put(out, key);
     out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
     out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
-    out.putLong(resend).putLong(write).putLong(update).putLong(detached);
+    out.putLong(resend).putLong(write).putLong(update).putLong(anyUpdate).putLong(detached);
     sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -489,6 +505,7 @@ final class KeyHistory {
     history.resend = in.getLong();
     history.write = in.getLong();
     history.update = in.getLong();
+    history.anyUpdate = in.getLong();
     history.detached = in.getLong();
 
     List<Sent> versions = new ArrayList<>();

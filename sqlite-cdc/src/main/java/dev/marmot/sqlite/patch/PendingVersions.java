@@ -45,6 +45,9 @@ final class PendingVersions {
   /** The same of those that an earlier process has sent, so that no history knows their rows. */
   private long inheritedCutUpTo;
 
+  /** For the applier's questions; null after any change that it cannot read from the log. */
+  private @Nullable KeyMoves moves;
+
   /** The increments in the change log row that was read last. */
   private Increments.@Nullable Update increments;
 
@@ -105,6 +108,7 @@ final class PendingVersions {
 
   /** Forgets all; the next scan begins at the oldest pending row of the log. */
   void restart() {
+    moves = null;
     scanned = applied;
     try {
       keys.close();
@@ -134,6 +138,7 @@ final class PendingVersions {
 
   /** A history that cannot follow is forgotten; the next scan finds what the log says of it. */
   void follow(List<RenumberedRow> rows) throws SQLException {
+    moves = null;
     for (RenumberedRow row : rows) {
       KeyHistory history = keys.get(row.from());
       boolean taken = row.from() != row.to() && keys.get(row.to()) != null;
@@ -210,10 +215,27 @@ final class PendingVersions {
   }
 
   /**
-   * The key that an UPDATE has given a row which is gone; empty if it was deleted, or another row
-   * has been inserted there since. The trigger logs the new key just before the old one.
+   * The key that pending UPDATEs have given the row that was under a key, even if another row is
+   * there now. If that row is deleted, it is the same key where that has another row, else empty.
    */
-  List<SqliteValue> newKey(LogView view, KeyHistory gone, EarlierRow earlier) throws SQLException {
+  List<SqliteValue> newKey(LogView view, KeyHistory left, EarlierRow earlier) throws SQLException {
+    List<SqliteValue> key = nextKey(view, left, earlier);
+    long after = hasCaptured ? captured : applied;
+    if (!key.isEmpty() || left.oldest() == left.newest() || !left.updatedAfter(after)) {
+      return key;
+    }
+    if (moves == null || !moves.beginsAfter(after)) {
+      moves = new KeyMoves(this, after);
+    }
+    key = moves.read(view, earlier).newKey(left.keyHash()).orElse(List.of());
+    return key.isEmpty() && moves.isReused(left.keyHash()) ? left.key().key() : key;
+  }
+
+  /**
+   * The key that the last UPDATE has given a row which is gone; empty if it was deleted, or another
+   * row has been inserted there since. The trigger logs the new key just before the old one.
+   */
+  List<SqliteValue> nextKey(LogView view, KeyHistory gone, EarlierRow earlier) throws SQLException {
     long seq = gone.updatedAt();
     List<SqliteValue> key = seq > 0 ? updatedAt(view, gone.table(), seq - 1) : List.of();
     KeyHistory there = key.isEmpty() ? null : keys.get(gone.table().keyHash(key));
@@ -319,11 +341,13 @@ final class PendingVersions {
   }
 
   void forget(long keyHash) throws SQLException {
+    moves = null;
     change(keyHash, KeyHistory::forget);
   }
 
   /** The key's next write begins a new history, unless it was logged again after this row. */
   void cancelled(long keyHash, long seq) throws SQLException {
+    moves = null;
     KeyHistory history = keys.get(keyHash);
     if (history != null && history.newest() == seq) {
       keys.remove(keyHash);

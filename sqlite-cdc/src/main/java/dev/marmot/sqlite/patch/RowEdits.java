@@ -6,6 +6,7 @@ import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.Slicer;
 import java.sql.SQLException;
@@ -55,14 +56,10 @@ public final class RowEdits {
    */
   List<RowImage> describe(LogView view, long afterSeq, List<RowImage> rows) throws SQLException {
     List<RowImage> described = new ArrayList<>(rows.size());
-    TrackedTable table = null;
-    String name = null;
+    boolean rekeyed = false;
     for (RowImage row : rows) {
-      if (!row.table().equals(name)) {
-        name = row.table();
-        table = versions.table(view, view.number(name));
-      }
-      if (table == null || !table.merges(policy)) {
+      TrackedTable table = table(view, row);
+      if (table == null) {
         described.add(row);
         continue;
       }
@@ -77,21 +74,54 @@ public final class RowEdits {
                 ? repair(edited, history)
                 : edited;
       }
-      if (history != null
-          && row.tombstone()
-          && edited.edit().kind() != Edit.Kind.NONE
-          && history.updatedAt() > afterSeq) {
-        Edit edit =
-            new Edit(
-                edited.edit().kind(), List.of(), versions.newKey(view, history, this::earlier));
-        edited = edited.edited(edit, edited.over());
-      }
-      if (history != null) {
-        versions.sent(history, edited);
+      if (history != null && edited.edit().kind() != Edit.Kind.NONE) {
+        // The first change of a key goes to a free one, which cannot end as an update.
+        rekeyed |= history.updatedAfter(afterSeq) && (row.tombstone() || isInsert(edited));
+        if (row.tombstone() && history.updatedAt() > afterSeq) {
+          edited =
+              moved(edited, edited.edit().kind(), versions.nextKey(view, history, this::earlier));
+        }
       }
       described.add(edited);
     }
+    if (rekeyed) {
+      KeyMoves.fitting(rows, versions, afterSeq, view, this::earlier)
+          .ifPresent(moves -> described.replaceAll(row -> withNewKey(row, moves)));
+    }
+    for (RowImage row : described) {
+      KeyHistory history = versions.get(table(view, row), row.keyHash());
+      if (history != null) {
+        versions.sent(history, row);
+      }
+    }
     return described;
+  }
+
+  /** Null unless it merges. */
+  private @Nullable TrackedTable table(LogView view, RowImage row) throws SQLException {
+    TrackedTable table = versions.table(view, view.number(row.table()));
+    return table != null && table.merges(policy) ? table : null;
+  }
+
+  private static boolean isInsert(RowImage row) {
+    return row.edit().kind() == Edit.Kind.INSERT || row.edit().kind() == Edit.Kind.UPSERT;
+  }
+
+  /** If the row that had the key has left, a row that is there now is an insert. */
+  private static RowImage withNewKey(RowImage row, KeyMoves moves) {
+    List<SqliteValue> key = moves.newKey(row.keyHash()).orElse(null);
+    boolean replaces = row.edit().replaces();
+    if (key == null
+        || row.resent()
+        || row.edit().kind() == Edit.Kind.NONE
+        || (!replaces && (row.tombstone() || key.equals(row.key())))) {
+      return row;
+    }
+    return moved(row, row.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT, key);
+  }
+
+  private static RowImage moved(RowImage row, Edit.Kind kind, List<SqliteValue> newKey) {
+    return row.edited(new Edit(kind, List.of(), newKey), row.over());
   }
 
   private RowImage describe(RowImage row, KeyHistory history, long afterSeq) throws SQLException {

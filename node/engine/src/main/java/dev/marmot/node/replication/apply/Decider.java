@@ -81,6 +81,8 @@ final class Decider {
     for (RowImage row : rows) {
       if (!isInsert(row) && !(row.tombstone() && paired.contains(row))) {
         update(row);
+      } else if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
+        update(delete(row)); // the row that it replaces is not under that key
       }
     }
     Map<Change, RowImage> inserts = new LinkedHashMap<>();
@@ -97,7 +99,7 @@ final class Decider {
       orphans.check(written);
       written = draft.fit().write(unique);
     }
-    history.add(draft, contended ? arrivals() : Stream.empty());
+    history.add(draft, contended ? replacedKeys() : Stream.empty());
     rows.stream()
         .map(tx::row)
         .filter(
@@ -114,10 +116,10 @@ final class Decider {
         && (row.edit().kind() == Edit.Kind.INSERT || formerKeys.containsKey(row.keyHash()));
   }
 
-  /** The keys of inserts, and of the patches that bring a removed row back. */
-  private Stream<RowImage> arrivals() {
+  /** The keys of inserts and deletes, and of the patches that bring a removed row back. */
+  private Stream<RowImage> replacedKeys() {
     return Stream.concat(
-            sent.values().stream().filter(this::isInsert),
+            sent.values().stream().filter(it -> it.edit().replaces() || isInsert(it)),
             draft.fit().changes().stream().filter(Change::isNew).map(Change::wanted))
         .map(RowImage::keyOnly)
         .distinct();
@@ -130,10 +132,13 @@ final class Decider {
       last = last.edit().replaces() ? null : next(last);
     }
     if (last != null && !last.tombstone()) {
-      formerKeys.putIfAbsent(
-          last.keyHash(),
-          first.tombstone() ? first : first.keyOnly().edited(Edit.DELETE, first.over()));
+      formerKeys.putIfAbsent(last.keyHash(), delete(first));
     }
+  }
+
+  /** The part of an image by which the former row leaves its key. */
+  private static RowImage delete(RowImage row) {
+    return row.tombstone() ? row : row.keyOnly().edited(Edit.DELETE, row.over());
   }
 
   private @Nullable RowImage next(RowImage row) {
@@ -345,28 +350,34 @@ final class Decider {
 
   /**
    * The later write keeps a key. A row that loses one which it was given returns to its former one.
+   * If it cannot, it stays, and the insert yields to it.
    */
   private void replaceOccupant(Change insert, RowImage image) {
-    RowImage row = insert.row();
+    RowImage row = insert.wanted();
     Optional<RowImage> stored = tx.row(row).stored();
     tx.row(row).unhold();
-    if (row.tombstone() || stored.isEmpty() || draft.fit().under(row).isPresent()) {
+    if (stored.isEmpty() || draft.fit().under(row).isPresent()) {
       return;
     }
     RowImage occupant = stored.get();
     if (contended && history.isMisplaced(occupant)) {
-      return; // it has no other key to go to, so the insert yields
+      return;
     }
     if (!contended || !history.isInserted(row)) {
       draft.fit().add(new Change(occupant, occupant.keyOnly(), Change.Source.WRITE));
       return;
     }
-    Change earlier = draft.of(occupant);
     Optional<RowImage> back =
         history.steps(occupant).stream()
             .filter(it -> Change.moves(it.before(), it.after()))
             .findFirst()
             .map(it -> tx.under(occupant, it.before().key()));
+    if (insert.row().tombstone()
+        || Change.moves(row, insert.row())
+        || back.filter(it -> losesParent(occupant, it)).isPresent()) {
+      return;
+    }
+    Change earlier = draft.of(occupant);
     if (back.isEmpty()) {
       draft.replaced(earlier, !Orphans.displaces(image));
     }
@@ -375,5 +386,11 @@ final class Decider {
         it -> it.tombstone() || it.keyHash() != row.keyHash(),
         earlier,
         back.orElse(occupant.keyOnly()));
+  }
+
+  private boolean losesParent(RowImage row, RowImage moved) {
+    return target.constraints().from(row.table()).stream()
+        .filter(it -> !it.of(row).equals(it.of(moved)))
+        .anyMatch(it -> it.of(moved).filter(values -> it.parent(values).isEmpty()).isPresent());
   }
 }

@@ -98,6 +98,7 @@ final class FileFit implements Fit.Rules {
     Key waiting = new Key(row, seen, Optional.empty(), ordered);
     // The mirror must hear of a changed key, or it would take the row for a new one.
     if (row.image().over()
+        || target.newKey(row).isPresent()
         || (local.tombstone()
             ? ordered.tombstone() || target.wasUpdatedLast(row)
             : local.values().size() < local.shape().columns().size())) {

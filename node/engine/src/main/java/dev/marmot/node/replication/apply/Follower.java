@@ -41,8 +41,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       if (now == null && unchanged != null) {
         now = applying.own() ? ineffective(image, unchanged) : null;
       } else if (now == null) {
-        now = merged.getOrDefault(key, image).content();
-        now = applying.own() ? now : withReplacement(now, image.edit());
+        now = merged.getOrDefault(key, image);
+        Edit edit = now.edit().replaces() ? now.edit() : image.edit();
+        now = applying.own() ? now.content() : withReplacement(now.content(), edit);
       }
       if (now != null) {
         arrive(tx.row(now), applying, applying.own() ? Optional.of(image) : Optional.empty())

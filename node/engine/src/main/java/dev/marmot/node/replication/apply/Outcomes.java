@@ -77,9 +77,11 @@ final class Outcomes {
       if (changed && !isOwnWork(row, now)) {
         continue;
       }
-      derived.remove(image.keyHash());
+      RowImage net = derived.remove(image.keyHash());
       if (!changed && !(row.effective() && isAsResolved(row, now))) {
         kept.add(row.change().map(it -> linked(now, it)).orElse(now));
+      } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
+        merged.add(net);
       } else if (!Change.same(now, image)) {
         merged.add(now);
       }

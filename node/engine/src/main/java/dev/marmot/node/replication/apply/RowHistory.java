@@ -107,9 +107,7 @@ final class RowHistory {
     return Optional.ofNullable(found).map(this::fitted);
   }
 
-  /**
-   * It says that its origin has put another row under the key, which earlier events do not mean.
-   */
+  /** It says that its origin no longer has the row under the key that earlier events mean. */
   private static boolean isMark(Event event) {
     return event.before().tombstone() && event.after().tombstone();
   }
@@ -230,9 +228,9 @@ final class RowHistory {
    * Adds what later change sets need to know. A row leaves a key before another one arrives there,
    * so that no event is taken for a later one of that row.
    *
-   * @param arrivals the keys under which the origin has put other rows
+   * @param replaced the keys under which the origin no longer has the same row
    */
-  void add(Draft draft, Stream<RowImage> arrivals) {
+  void add(Draft draft, Stream<RowImage> replaced) {
     Fit fit = draft.fit();
     List<Runnable> arrive = new ArrayList<>();
     for (Change change : fit.changes()) {
@@ -250,9 +248,8 @@ final class RowHistory {
       }
     }
     arrive.forEach(Runnable::run);
-    arrivals
+    replaced
         .filter(key -> departure(key).isPresent())
-        .map(RowImage::keyOnly)
         .forEach(key -> add(changes.file(), Event.Kind.CHANGED, key, key, draft));
     fit.changes().forEach(it -> addCorrection(it, draft));
   }

@@ -11,9 +11,16 @@ import java.util.Random;
  *
  * @param parent the table that column {@code ref} references, which may be this one; or empty
  * @param target the column there
+ * @param counts whether column {@code n} is a declared counter, which changes what triggers log
  */
 record RaceTable(
-    String name, Key key, String parent, String target, boolean uniqueCode, String sql) {
+    String name,
+    Key key,
+    String parent,
+    String target,
+    boolean uniqueCode,
+    boolean counts,
+    String sql) {
   enum Key {
     INTEGER,
     TEXT,
@@ -33,6 +40,7 @@ record RaceTable(
           "(lower(code), live)",
           "(code, place)");
   private static final int VALUES = 8;
+  private static final String PASSED = "(SELECT id FROM old)";
 
   static <T> T any(Random random, List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
@@ -82,7 +90,8 @@ record RaceTable(
       sql.append(
           "CREATE UNIQUE INDEX %1$s_%2$d ON %1$s%3$s;\n".formatted(name, i, any(random, INDEXES)));
     }
-    return new RaceTable(name, key, parent, target, uniqueCode, sql.toString());
+    return new RaceTable(
+        name, key, parent, target, uniqueCode, random.nextInt(4) > 0, sql.toString());
   }
 
   /**
@@ -90,14 +99,22 @@ record RaceTable(
    *
    * @param rows the {@code born} of each row of this table
    * @param parents the values that a reference can have
+   * @param freed ids that this file has had in this race, and has no longer
    * @param key one that this file has never had, but another node may use at the same time
    * @param born one that no row has had
    */
-  record Choices(List<String> rows, List<String> parents, long key, long born) {}
+  record Choices(
+      List<String> rows, List<String> parents, List<String> freed, long key, long born) {}
 
   String insert(Random random, Choices choices) {
-    String id = String.valueOf(random.nextInt(4) == 0 ? choices.key() : choices.born());
+    String id = random.nextInt(3) == 0 ? freeKey(random, choices) : String.valueOf(choices.born());
     return insert(random, choices, key == Key.INTEGER && random.nextBoolean() ? "NULL" : id);
+  }
+
+  private static String freeKey(Random random, Choices choices) {
+    return choices.freed().isEmpty() || random.nextBoolean()
+        ? String.valueOf(choices.key())
+        : any(random, choices.freed());
   }
 
   private String insert(Random random, Choices choices, String id) {
@@ -141,21 +158,40 @@ record RaceTable(
           case 6, 7 -> "ref=" + reference(random, choices);
           case 8 ->
               "ref=%s, place=%d".formatted(reference(random, choices), random.nextInt(VALUES));
-          case 9 -> "id=" + choices.key();
+          case 9 -> "id=" + freeKey(random, choices);
           default -> "";
         };
     if (!set.isEmpty()) {
       return "UPDATE %s SET %s, n=n+1 WHERE born=%s".formatted(name, set, row);
     }
-    return switch (random.nextInt(10)) {
+    return switch (random.nextInt(12)) {
       case 0, 1, 2 -> rotate(random, choices, "place");
       case 3 -> rotate(random, choices, "code");
       case 4, 5, 6 -> insert(random, choices);
       case 7, 8 -> "DELETE FROM %s WHERE born=%s".formatted(name, row);
+      case 9 -> rotate(random, choices, "id");
+      case 10 ->
+          passKey(
+              row,
+              "UPDATE %s SET id=%s, n=n+1".formatted(name, freeKey(random, choices)),
+              random.nextBoolean() ? takeKey(random, choices) : insert(random, choices, PASSED));
       default ->
-          "CREATE TEMP TABLE old AS SELECT id FROM %1$s WHERE born=%2$s; DELETE FROM %1$s WHERE born=%2$s; %3$s; DROP TABLE old"
-              .formatted(name, row, insert(random, choices, "(SELECT id FROM old)"));
+          passKey(
+              row,
+              "DELETE FROM " + name,
+              random.nextInt(4) == 0 ? takeKey(random, choices) : insert(random, choices, PASSED));
     };
+  }
+
+  /** A row gives up its key, and another one gets it. */
+  private String passKey(String row, String leave, String take) {
+    return "CREATE TEMP TABLE old AS SELECT id FROM %1$s WHERE born=%2$s; %3$s WHERE born=%2$s; %4$s; DROP TABLE old"
+        .formatted(name, row, leave, take);
+  }
+
+  private String takeKey(Random random, Choices choices) {
+    return "UPDATE %s SET id=%s, n=n+1 WHERE born=%s"
+        .formatted(name, PASSED, any(random, choices.rows()));
   }
 
   /** Two or three rows pass their values on, by way of a free one. */

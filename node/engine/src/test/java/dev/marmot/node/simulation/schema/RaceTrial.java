@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,10 @@ final class RaceTrial implements AutoCloseable {
   private final Set<String> inserted = new HashSet<>();
   private final Set<String> deleted = new HashSet<>();
   private final Map<String, Long> increments = new HashMap<>();
+
+  /** By node and table, the ids that the file has had when its application wrote. */
+  private final Map<List<Object>, Set<String>> ids = new HashMap<>();
+
   private final long[] keys = new long[3];
 
   /** A race has ended wrongly. */
@@ -67,7 +72,10 @@ final class RaceTrial implements AutoCloseable {
       tables.add(RaceTable.generate(random, tables));
     }
     String counters =
-        tables.stream().map(it -> "counter " + it.name() + ".n").collect(Collectors.joining("; "));
+        tables.stream()
+            .filter(RaceTable::counts)
+            .map(it -> "counter " + it.name() + ".n")
+            .collect(Collectors.joining("; "));
     cluster =
         new MergingCluster(
             place,
@@ -86,6 +94,7 @@ final class RaceTrial implements AutoCloseable {
 
   /** Plays one race on the rows that the last one has left. */
   void race() throws SQLException {
+    ids.clear();
     fill();
     Map<String, Row> before = rows(cluster.file(1));
     long start = cluster.node(1).store().state().position();
@@ -115,12 +124,12 @@ final class RaceTrial implements AutoCloseable {
 
   private void fill() throws SQLException {
     for (RaceTable table : tables) {
-      for (int i = 0; i < 3 * LEAST_ROWS; i++) {
-        long count = Statements.number(cluster.file(1), "SELECT count(*) FROM " + table.name());
+      String count = "SELECT count(*) FROM " + table.name();
+      for (int i = 0;
+          i < 3 * LEAST_ROWS && Statements.number(cluster.file(1), count) < LEAST_ROWS;
+          i++) {
         keys[0] = born++;
-        if (count < LEAST_ROWS) {
-          commit(1, table.insert(random, choices(1, table)));
-        }
+        commit(1, table.insert(random, choices(1, table)));
       }
     }
     cluster.rest();
@@ -154,6 +163,9 @@ final class RaceTrial implements AutoCloseable {
 
   private RaceTable.Choices choices(int id, RaceTable table) throws SQLException {
     Connection file = cluster.file(id);
+    List<String> present = column(file, "SELECT quote(id) FROM " + table.name());
+    Set<String> had = ids.computeIfAbsent(List.of(id, table.name()), it -> new TreeSet<>());
+    had.addAll(present);
     return new RaceTable.Choices(
         column(file, "SELECT born FROM %s ORDER BY 1".formatted(table.name())),
         table.parent().isEmpty()
@@ -161,6 +173,7 @@ final class RaceTrial implements AutoCloseable {
             : column(
                 file,
                 "SELECT quote(%s) FROM %s ORDER BY 1".formatted(table.target(), table.parent())),
+        had.stream().filter(it -> !present.contains(it)).toList(),
         keys[id - 1],
         born++);
   }
@@ -245,6 +258,7 @@ final class RaceTrial implements AutoCloseable {
           "a new row lost without an entry",
           name);
     }
+    List<String> counted = tables.stream().filter(RaceTable::counts).map(RaceTable::name).toList();
     after.forEach(
         (name, row) -> {
           long sum =
@@ -252,6 +266,7 @@ final class RaceTrial implements AutoCloseable {
                   + increments.getOrDefault(name, 0L);
           boolean lost =
               deleted.contains(name)
+                  || !counted.contains(row.table())
                   || logged(entries, name).stream().anyMatch(RaceTrial::hasCounter);
           expect(
               row.counter() == sum || lost,
