@@ -110,14 +110,16 @@ public final class RowEdits {
   /** If the row that had the key has left, a row that is there now is an insert. */
   private static RowImage withNewKey(RowImage row, KeyMoves moves) {
     List<SqliteValue> key = moves.newKey(row.keyHash()).orElse(null);
-    boolean replaces = row.edit().replaces();
-    if (key == null
-        || row.resent()
-        || row.edit().kind() == Edit.Kind.NONE
-        || (!replaces && (row.tombstone() || key.equals(row.key())))) {
+    if (key == null || row.resent() || row.edit().kind() == Edit.Kind.NONE) {
       return row;
     }
-    return moved(row, row.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT, key);
+    if (row.tombstone()) {
+      return row.edit().replaces() ? moved(row, Edit.Kind.DELETE, key) : row;
+    }
+    if (key.equals(row.key())) { // it is back, so it has only been updated
+      return row.edit().replaces() ? row.edited(Edit.WHOLE, row.over()) : row;
+    }
+    return moved(row, Edit.Kind.INSERT, key);
   }
 
   private static RowImage moved(RowImage row, Edit.Kind kind, List<SqliteValue> newKey) {

@@ -20,11 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Races over generated schemas. {@code -Dfrom} and {@code -Dcount} choose the seeds, each of which
- * is one schema with twenty races. {@code -Drepairs=true} counts the failures of the repairs.
+ * is one schema with twenty races, or {@code -Draces}. {@code -Drepairs=true} counts the failures
+ * of the repairs.
  */
 @Tag("ci")
 final class GeneratedRacesTest {
-  private static final int RACES = 20;
+  private static final int RACES = Integer.getInteger("races", 20);
 
   @TempDir Path directory;
 
