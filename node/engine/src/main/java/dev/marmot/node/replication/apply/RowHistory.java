@@ -192,17 +192,19 @@ final class RowHistory {
           unseen(key)
               .filter(it -> it.id() < limit && it.kind() != Event.Kind.JOINED)
               .filter(it -> !isMark(it))
-              .filter(it -> it.after().keyHash() == hash || !it.kind().isOfOrigin())
+              .filter(it -> !it.kind().isOfOrigin() || isUnder(it.after(), hash))
               .reduce((older, newer) -> newer);
-      if (step.isEmpty()
-          || step.get().after().tombstone()
-          || step.get().after().keyHash() != hash) {
+      if (step.isEmpty() || !isUnder(step.get().after(), hash)) {
         return steps;
       }
       steps.add(step.get());
       key = step.get().before();
       before = step.get().id();
     }
+  }
+
+  private static boolean isUnder(RowImage row, long keyHash) {
+    return !row.tombstone() && row.keyHash() == keyHash;
   }
 
   /** Whether a key has got another row that the origin had not seen. */
