@@ -36,6 +36,9 @@ final class RaceTrial implements AutoCloseable {
   private final boolean decided;
   private long born = 1;
 
+  /** The conflict entries of earlier races. A pending write is logged at any free position. */
+  private final Set<List<Object>> earlier = new HashSet<>();
+
   // Of the present race; rows are named by their column born.
   private final List<String> steps = new ArrayList<>();
   private final Set<String> inserted = new HashSet<>();
@@ -110,7 +113,7 @@ final class RaceTrial implements AutoCloseable {
       }
       cluster.rest();
       var unused = cluster.converged(tables.stream().map(RaceTable::name).toList());
-      judge(before, start);
+      judge(before);
     } catch (AssertionError | RuntimeException e) {
       String kind =
           e instanceof Failure known
@@ -244,10 +247,9 @@ final class RaceTrial implements AutoCloseable {
     return Shop.read(file, "PRAGMA foreign_key_check");
   }
 
-  private void judge(Map<String, Row> before, long start) throws SQLException {
+  private void judge(Map<String, Row> before) throws SQLException {
     Map<String, Row> after = rows(cluster.file(1));
-    List<Conflict> entries =
-        cluster.entries().stream().filter(it -> it.position() >= start).toList();
+    List<Conflict> entries = newEntries();
     before.forEach(
         (name, row) ->
             expect(after.containsKey(name) || isDeleted(name, before), "an old row removed", name));
@@ -273,6 +275,13 @@ final class RaceTrial implements AutoCloseable {
               "a wrong counter",
               name + " lacks " + (sum - row.counter()));
         });
+    entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
+  }
+
+  private List<Conflict> newEntries() {
+    return cluster.entries().stream()
+        .filter(it -> !earlier.contains(MergingCluster.identity(it)))
+        .toList();
   }
 
   /** An update is lost with its increments if its row has got another key meanwhile. */
@@ -324,8 +333,7 @@ final class RaceTrial implements AutoCloseable {
           .append(cluster.describe(id, tables.stream().map(RaceTable::name).toList()))
           .append('\n');
     }
-    cluster.entries().stream()
-        .filter(it -> it.position() >= start)
+    newEntries()
         .forEach(
             it ->
                 story.append(
