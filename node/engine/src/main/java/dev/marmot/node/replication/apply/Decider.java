@@ -329,7 +329,10 @@ final class Decider {
     return change;
   }
 
-  /** The row had left its former key already. If it was deleted, it comes back as a new row. */
+  /**
+   * The row had left its former key already. If an application has deleted it, it comes back as a
+   * new row.
+   */
   private Change changeKeyLate(Resolution left, Resolution arrived) {
     RowImage row = arrived.sent().content();
     Optional<Event> gone = departure(left);
@@ -342,6 +345,8 @@ final class Decider {
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
       draft.displace(change, window.originOf(first.get()), first);
+    } else if (gone.filter(history::isRemoved).isPresent()) {
+      draft.displace(change, 0, Optional.empty());
     } else if (left.effect() == Effect.DROPPED) {
       lostDelete(left.sent(), window.originOf(left.sent()), origin());
     }

@@ -150,6 +150,12 @@ final class RowHistory {
         .map(it -> tx.row(it.keyOnly()).image());
   }
 
+  /** Whether a constraint has removed the row of an event, and no application. */
+  boolean isRemoved(Event event) {
+    Event last = last(event);
+    return last.after().tombstone() && last.file() == 0;
+  }
+
   /** The newest event of the same row. */
   private Event last(Event event) {
     Event last = event;
