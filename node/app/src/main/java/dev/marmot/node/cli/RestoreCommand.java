@@ -5,7 +5,6 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.restore.RestoreCalls;
 import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.DataChanges;
 import dev.marmot.proto.v1.RestoreReply;
 import dev.marmot.proto.v1.RestoreRequest;
 import java.nio.file.Path;
@@ -149,9 +148,7 @@ final class RestoreCommand extends ReplyCommand {
   private String outcome(RestoreReply done) {
     String back = undo ? "" : "\nTo go back: marmot restore --undo";
     if (done.getKept().isEmpty()) {
-      return !undo && done.getChanges().equals(DataChanges.getDefaultInstance())
-          ? "The data is unchanged."
-          : "Restored." + back;
+      return "Restored." + back;
     }
     return "Restored. Node %d keeps the state before it in %s."
             .formatted(done.getNode(), done.getKept())

@@ -169,13 +169,29 @@ class RestoreCommandTest extends WithNodes {
         .contains("9,000,000 bytes");
     assertThat(marmot(1, "aside")).contains("nothing is set aside");
 
-    write("priced", schema + "INSERT INTO price(net) VALUES(1)");
+    write("priced", schema + "INSERT INTO price(net) VALUES(1); INSERT INTO log VALUES('priced')");
     assertThat(marmot(1, "restore DIR/priced"))
         .startsWith("2")
-        .contains("table price will still differ");
-    assertThat(marmot(1, "restore DIR/priced --yes"))
-        .startsWith("0")
-        .contains("The data is unchanged");
+        .contains("1 row of table log", "table price will still differ", "--yes");
+  }
+
+  @Test
+  void onlyRowsThatAreLeftOutDiffer_theyAreNamed_andNothingIsAsked() throws Exception {
+    String schema =
+        """
+        CREATE TABLE tag(name TEXT PRIMARY KEY);
+        CREATE TABLE price(id INTEGER PRIMARY KEY, net, gross AS (round(net*1.19,2)) STORED);""";
+    write("1", schema);
+    start(Map.of(), "1");
+    write("backup", schema + "INSERT INTO tag VALUES(NULL); INSERT INTO price(net) VALUES(1)");
+
+    for (String command : List.of("restore DIR/backup", "restore DIR/backup --yes")) {
+      assertThat(marmot(1, command))
+          .startsWith("0")
+          .contains(
+              "change nothing", "table tag will still differ", "table price will still differ");
+    }
+    assertThat(marmot(1, "aside")).contains("nothing is set aside");
   }
 
   /** The rule is newer than the store's snapshot. */

@@ -207,10 +207,9 @@ public final class RestoreCalls implements AutoCloseable {
     if (shown.getChanges().equals(DataChanges.getDefaultInstance())
         && state.getPhase() == RestoreState.Phase.DONE
         && state.getPosition() <= present) {
-      // What is left out has to be accepted even so.
+      // Rows that are left out need no confirmation either: a script has no terminal to give it.
       return new Plan(
-          (preview.leftOut().isEmpty() ? shown.clearPreview() : shown).build(),
-          (confirmed, later) -> RestoreReply.getDefaultInstance());
+          shown.clearPreview().build(), (confirmed, later) -> RestoreReply.getDefaultInstance());
     }
     if (!ApplicationControl.isSupervised(servers)) {
       shown.addWarnings("Marmot does not run the application, so stop it yourself for the restore");
