@@ -88,7 +88,7 @@ CHECKS = (
           [Run(CI, 50, "--from 1 --count 16"), Run(CAMPAIGNS, 660), Run(CAMPAIGNS, 360, "--protocol --minutes 5"),
            Run(CAMPAIGNS, 360, "--keys --minutes 5"), Run(CAMPAIGNS, 360, "--merging --minutes 5"),
            Run(CAMPAIGNS, 660, "--pairs --minutes 10")]),
-    Check("races", "races over generated schemas remove no old row where the mirror decides",
+    Check("races", "races over generated schemas remove no old row",
           "mvn -B package -pl node/engine -am -Dtest=GeneratedRacesTest", BUILD,
           [Run(CAMPAIGNS, 900, "-Dcount=500")]),
     Check("torture", "the guarantees, on real processes under load and faults",

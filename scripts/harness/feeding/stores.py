@@ -78,7 +78,7 @@ def load(nodes, *migrations):
 
 
 def is_stored(nodes: list[Node]) -> bool:
-    """One barrier is not enough: the commits that it waits for can conflict, and their repairs are sent after it."""
+    """Whether all nodes have the same rows before and after the store has caught up."""
     before = [shop.contents(node.db) for node in nodes]
     await_sink(nodes[0], STORE)
     return all(rows == before[0] for rows in before + [shop.contents(node.db) for node in nodes])

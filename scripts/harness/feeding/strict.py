@@ -16,7 +16,7 @@ from ..node import Node, wait
 from .follower import quote
 
 DEFERRED = "DEFERRABLE INITIALLY DEFERRED"
-LIMIT = 90  # seconds; longer than the feed waits for a repair
+LIMIT = 90  # seconds
 SILENCE = 0.3  # seconds after which a subscription counts as drained
 
 

@@ -106,7 +106,7 @@ def false_conflicts(history, conflicts):
         writes.setdefault((op.table, history.op_tx[uid].origin), []).append(op)
         versions.setdefault((op.table, op.key), []).append(op)
     for node, entries in conflicts.items():
-        repaired = [(entry, history.ops[entry.uid]) for entry in set(entries)
+        undos = [(entry, history.ops[entry.uid]) for entry in set(entries)
                     if entry.reason in ("UNDONE", "DISPLACED") and entry.uid in history.ops]
         for entry in set(entries):
             losers = [history.ops[entry.uid]] if entry.uid in history.ops else [
@@ -117,7 +117,7 @@ def false_conflicts(history, conflicts):
                                                            " this row, or nobody wrote it"))
             elif not any(_compete(history, op, other) and _unseen(history, history.op_tx[op.uid], other)
                          for op in losers for other in writes.get((entry.table, entry.winner), ())
-                         ) and not _meets_repair(entry, losers[0], repaired, versions):
+                         ) and not _meets_undo(entry, losers[0], undos, versions):
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: no write of node"
                                                            f" {entry.winner} competes with {losers[0]} of"
                                                            f" {history.op_tx[losers[0].uid].name} without having"
@@ -125,12 +125,12 @@ def false_conflicts(history, conflicts):
     return anomalies
 
 
-def _meets_repair(entry, op, repaired, versions):
-    """Any node can send the write that undoes another. It concerns that row, and the unique values that it restores.
+def _meets_undo(entry, op, undos, versions):
+    """An undo is a write of the mirror. It concerns that row, and the unique values that it restores.
 
-    repaired: (entry, write) for each write that was undone or whose row was removed.
+    undos: (entry, write) for each write that was undone or whose row was removed.
     """
-    for cause, lost_write in repaired:
+    for cause, lost_write in undos:
         if cause.table != entry.table or cause == entry:
             continue
         if entry.reason not in ("UNDONE", "DISPLACED"):

@@ -60,4 +60,4 @@ def parents(trial: Trial) -> Outcome:
     problems += [f"post {post} has lost {name}" for post, name in tagged - links if post in posts]
     reasons = Counter(entry["reason"] for entry in trial.nodes[0].conflicts())
     return trial.outcome(f"{len(kept):,} comments and {len(links):,} links stay;"
-                         f" {reasons['ORPHANED']} orphans repaired, {reasons['DISPLACED']} tags displaced", problems)
+                         f" {reasons['ORPHANED']} orphans resolved, {reasons['DISPLACED']} tags displaced", problems)

@@ -108,10 +108,9 @@ class Trial(Cluster):
         return results
 
     def settle(self) -> None:
-        """Returns when every node has applied everything, and also the repairs that this has caused."""
-        for _ in range(3):
-            if problems := single_writer.settle(self.nodes, SETTLE_LIMIT):
-                raise RuntimeError(problems[0])
+        """Returns when every node has applied everything."""
+        if problems := single_writer.settle(self.nodes, SETTLE_LIMIT):
+            raise RuntimeError(problems[0])
 
     def read(self, query: str) -> list[Any]:
         """On node 1."""

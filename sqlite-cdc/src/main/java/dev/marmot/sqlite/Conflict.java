@@ -52,12 +52,6 @@ public record Conflict(
         images.stream().skip(1).findFirst());
   }
 
-  /** The same entry for a row that has got the key of this one. */
-  public Conflict nowUnder(RowImage row) {
-    return new Conflict(
-        losing, losingOrigin, winningOrigin, position, reason, Optional.of(row.keyOnly()));
-  }
-
   /** An entry of the same writes with another image and reason. */
   public Conflict with(RowImage lost, Reason why) {
     return new Conflict(lost, losingOrigin, winningOrigin, position, why, now, onlyIfWrittenIn);

@@ -8,7 +8,7 @@ import java.util.Optional;
  */
 public interface Constraints {
   /**
-   * The stored rows that have one of the image's UNIQUE values, also the one under its own key.
+   * The stored rows that have one of the image's UNIQUE values, perhaps also the one under its key.
    *
    * @throws RowRefusedException if an index's expression fails for the image
    */
@@ -19,6 +19,11 @@ public interface Constraints {
 
   /** The foreign keys that lead to a table. */
   List<Reference> to(String parent);
+
+  /** Whether a foreign key leads from or to the table. */
+  default boolean isRelated(String table) {
+    return !from(table).isEmpty() || !to(table).isEmpty();
+  }
 
   /**
    * A stored row that has the same value in one index.
@@ -55,6 +60,9 @@ public interface Constraints {
     /** The stored rows that have one of these references. */
     List<RowImage> children(List<List<SqliteValue>> values);
 
+    /** During an installation, the keys of the snapshot's rows that have one of them. */
+    List<RowImage> childrenInSnapshot(List<List<SqliteValue>> values);
+
     /** What becomes of a child whose parent is deleted. */
     OnDelete onDelete();
 
@@ -72,5 +80,17 @@ public interface Constraints {
    *
    * @param replacement NULLs or the defaults; empty if the reference cannot be cleared
    */
-  record OnDelete(ForeignKeyChecks.Remedy remedy, List<SqliteValue> replacement) {}
+  record OnDelete(Remedy remedy, List<SqliteValue> replacement) {}
+
+  /** What happens to a child whose parent was deleted. */
+  enum Remedy {
+    /** A new child is deleted: the schema cascades, or the reference cannot be cleared. */
+    DELETE,
+    /** The reference gets the replacement, as SET NULL or SET DEFAULT declare. */
+    REPLACE,
+    /** The same for a new child, although the schema would refuse the parent's delete. */
+    CLEAR,
+    /** The policy keeps it. */
+    REPORT
+  }
 }

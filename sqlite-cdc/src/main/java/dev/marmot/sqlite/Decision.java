@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * How the ordered rows after a change set differ from the rows that it has
- * (docs/internals/deciding.md). Most change sets have none. Immutable.
+ * (docs/internals/merging.md). Most change sets have none. Immutable.
  *
  * @param merged the rows under its keys where it has taken effect, but in another way
  * @param kept the rows or tombstones under its keys where it has had no effect

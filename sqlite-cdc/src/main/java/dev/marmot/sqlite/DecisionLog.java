@@ -1,10 +1,11 @@
 package dev.marmot.sqlite;
 
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /**
  * What a mirror keeps in order to decide, and of its decisions
- * (docs/internals/deciding.md#the-history). Belongs to one apply transaction.
+ * (docs/internals/merging.md#the-history). Belongs to one apply transaction.
  */
 public interface DecisionLog {
   /** In a mirror, keeps the decision about a change set until the file has passed it. */
@@ -14,6 +15,23 @@ public interface DecisionLog {
   Decision find(long position, long number);
 
   void add(Event event);
+
+  /** Removes the events of one kind that have left a row under this key. */
+  void forget(Event.Kind kind, long keyHash);
+
+  /** Oldest first. */
+  List<Event> ofKind(Event.Kind kind);
+
+  /** Keeps the patches that undo the updates of one change set. */
+  void addInverses(long position, long file, List<RowImage> inverses);
+
+  /**
+   * Visits those of all other files from a position on, the newest first, each with its position.
+   */
+  void forEachInverse(long from, long file, ObjLongConsumer<RowImage> visitor);
+
+  /** In a mirror, removes all events. */
+  void forgetHistory();
 
   /** The events of the rows that had this key before or afterwards, oldest first. */
   List<Event> ofKey(long keyHash);
@@ -38,7 +56,13 @@ public interface DecisionLog {
       /** The origin's file has the row as it is before, but the mirror as it is afterwards. */
       CORRECTED,
       /** The origin's file has a new row, for which another one stands in the mirror. */
-      JOINED;
+      JOINED,
+      /** Under the rules of format 5: a row has got another reference. */
+      MOVED,
+      /** The same: it was written while another row of its table was rejected for a value. */
+      CLAIMED,
+      /** The same: a race has left it without its parent. */
+      ORPHANED;
 
       /** Whether it concerns only the origin's file. */
       public boolean isOfOrigin() {

@@ -2,10 +2,11 @@ package dev.marmot.sqlite;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The keys under which the file has not taken the ordered row, which is {@linkplain ReplicaRow#hide
- * shadowed} meanwhile (docs/internals/deciding.md#the-file-follows). Belongs to one apply
+ * shadowed} meanwhile (docs/internals/merging.md#the-file-follows). Belongs to one apply
  * transaction.
  */
 public interface Deferrals {
@@ -22,6 +23,19 @@ public interface Deferrals {
   void remove(ReplicaRow row);
 
   boolean contains(ReplicaRow row);
+
+  /** False if there is none; quick. */
+  boolean mayExist();
+
+  long count();
+
+  /** Counts applied rows, and returns their number since {@link #retried}. */
+  long addApplied(int rows);
+
+  void retried();
+
+  /** The position of the key that was deferred first. */
+  OptionalLong oldest();
 
   /** As tombstones. */
   List<RowImage> keys();

@@ -1,7 +1,5 @@
 package dev.marmot.sqlite;
 
-import java.util.Optional;
-
 /**
  * A replica that no application writes, and that notes what each entry of the order log does to it
  * (docs/internals/merging.md#the-mirror). Confined to one thread.
@@ -20,8 +18,10 @@ public interface FeedStore {
   /** What the open transaction of the replica writes from now on happens at this position. */
   void begin(long position, int origin, long millis);
 
-  /** Empty without a feed. */
-  Optional<UnrepairedRows> unrepaired();
+  /** Whether it was made from estimated rows, and the order log has yet to accept it. */
+  default boolean isSeeded() {
+    return false;
+  }
 
   /** That was all of the position. */
   void end();

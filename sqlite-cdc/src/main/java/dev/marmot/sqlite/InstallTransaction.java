@@ -117,6 +117,24 @@ public interface InstallTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("cannot read a pending row: this store does not merge");
   }
 
+  /**
+   * The snapshot's row or tombstone under a key, in this file's columns; empty if the snapshot's
+   * table does not fit. Only where there are {@link #rows}.
+   */
+  default Optional<RowImage> ordered(RowImage key) {
+    throw new UnsupportedOperationException("this store does not merge");
+  }
+
+  /** The keys of the snapshot's rows that have a UNIQUE value of this one. The same. */
+  default List<RowImage> colliders(RowImage row) {
+    throw new UnsupportedOperationException("this store does not merge");
+  }
+
+  /** {@link #replaceRows} leaves this key alone, although it is not pending. The same. */
+  default void keep(RowImage key) {
+    throw new UnsupportedOperationException("this store does not merge");
+  }
+
   void position(long term, long index);
 
   /** Commits. The transaction is over. */

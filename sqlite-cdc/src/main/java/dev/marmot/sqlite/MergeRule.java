@@ -18,7 +18,7 @@ public enum MergeRule {
    */
   UNALTERED_TABLES_MERGE,
   /** Children would outlive a concurrent delete of their parent. */
-  REPAIR,
+  ORPHANS_ARE_RESOLVED,
   /** An old row that is moved under a deleted parent would be deleted with its descendants. */
   MOVES_ARE_UNDONE,
   /** An old row would be deleted because another row has got the same UNIQUE value. */

@@ -3,6 +3,7 @@ package dev.marmot.sqlite;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.LongPredicate;
 
 /**
  * The primitives of merging in one apply transaction (docs/internals/merging.md). All rows are
@@ -12,17 +13,18 @@ import java.util.function.BiFunction;
 public interface MergeTarget {
   boolean keeps(MergeRule rule);
 
-  /** Whether the policy has a table merge, and several nodes write. */
+  /** Whether a mirror decides about the rows of a table at this position. */
   boolean merges(String table);
 
-  /** The same, but a copy gives the answer that its node gives at that position. */
+  /** Whether the policy asks for that, even if there is no mirror. */
   boolean policyMerges(String table);
 
-  /**
-   * This node has become the only writer since it captured the next change set. Its tables merge
-   * for the rest of the transaction, since no other node can repair what that change set leaves.
-   */
-  void mergeAsPrimary();
+  /** Whether tables merge at this position, so that a mirror decides and the file follows it. */
+  boolean usesMirror();
+
+  MergePhase phase();
+
+  void changePhase(MergePhase next);
 
   /** Whether the file is a copy: nothing is sent from it. */
   boolean isCopy();
@@ -38,9 +40,6 @@ public interface MergeTarget {
 
   /** Whether the row's table may have had writes whose keys are not in the change log. */
   boolean mayHaveUnseenWrites(ReplicaRow row);
-
-  /** Whether the repairs that no change set causes yield to later writes; not in a mirror. */
-  boolean repairsYield();
 
   /** Whether the image is known to violate a CHECK, NOT NULL or STRICT type of its table. */
   boolean violatesCheck(ReplicaRow row);
@@ -60,6 +59,17 @@ public interface MergeTarget {
 
   /** Whether the row's table has a declaration that an origin at this position did not know. */
   boolean isAlteredAfter(ReplicaRow row, int origin, long position);
+
+  /** Whether this file has changed the row's table, and that is not ordered yet. */
+  boolean isAlteredHere(ReplicaRow row);
+
+  /**
+   * In a mirror, the ordered rows that this transaction's schema change refuses: those that wait
+   * outside their tables, and those that violate a new CHECK.
+   *
+   * @param unseen by key hash, whether the author may not have checked a row
+   */
+  List<RowImage> refusedBySchema(int origin, LongPredicate unseen);
 
   /** The present entry has moved the ordered row away from this key. */
   void vacated(RowImage key);
@@ -105,14 +115,11 @@ public interface MergeTarget {
   /** Whether the version that this node has sent of the row, up to now, is in memory. */
   boolean remembersSent(ReplicaRow row);
 
-  /** The key that a pending UPDATE has given a row which is gone from the file. */
+  /** The key that pending UPDATEs have given the row which was under this one. */
   Optional<List<SqliteValue>> newKey(ReplicaRow row);
 
   /** Whether the newest pending write is an UPDATE; a row that is gone has then got another key. */
   boolean wasUpdatedLast(ReplicaRow row);
-
-  /** The key from which a pending UPDATE has taken the row. */
-  Optional<List<SqliteValue>> formerKey(ReplicaRow row);
 
   /**
    * What each version on its way makes of the ordered row, the newest first. An undo tries these
@@ -148,51 +155,25 @@ public interface MergeTarget {
   /** The key is pending from now on, as if the application had written it. */
   void send(ReplicaRow row);
 
-  /** The same for a write that yields to concurrent ones, unless the application adds to it. */
-  void sendRepair(ReplicaRow row);
-
-  /** Whether the key is pending, and only because of {@link #sendRepair}. */
-  boolean isRepair(ReplicaRow row);
-
-  /**
-   * Makes a key that {@link #isRepair} pending no more. A version that is captured already may
-   * still be ordered.
-   */
-  void withdrawRepair(ReplicaRow row);
-
   /** A conflicting write of the row could not be undone. The status warns of that. */
   void notUndone(Conflict conflict);
 
   boolean hasPendingKeys();
 
+  /** The same without oversized rows, which no change set is going to settle. */
+  boolean hasBacklog();
+
   /** Exact, and slow where many are pending. */
   boolean hasPendingKeys(String table);
 
-  /**
-   * Tombstones of the pending keys under which the order log is known to have no row, in referenced
-   * tables.
-   */
-  List<RowImage> shadowedTombstones();
-
-  /**
-   * The ordered rows of other pending keys that are not shadowed in the file, and have a unique
-   * value of the image.
-   */
-  List<RowImage> rememberedColliders(ReplicaRow row);
-
   /** Adds to the conflict log, or replaces the image of the same entry. */
   void replaceConflict(Conflict conflict);
-
-  /** Adds to the conflict log; false if the same entry is there with another image. */
-  boolean logUnlessTaken(Conflict conflict);
 
   /**
    * Logs a pending row, before the entry's position: there all nodes log the ordered row, which can
    * be this node's as well.
    */
   void logPending(Conflict conflict);
-
-  ForeignKeyChecks foreignKeys();
 
   Constraints constraints();
 

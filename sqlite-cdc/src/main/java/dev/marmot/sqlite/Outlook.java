@@ -1,5 +1,6 @@
 package dev.marmot.sqlite;
 
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -12,6 +13,11 @@ public interface Outlook {
 
   /** Whether images may have been kept away from pending rows: parked, hidden or skipped. */
   boolean keepsAside();
+
+  /** Empty unless a mirror decides. */
+  default Optional<MergePhase> mirrorPhase() {
+    return Optional.empty();
+  }
 
   /** Whether rows of this origin may have moved that it does not know of yet. */
   boolean remembersMoves(int origin);

@@ -32,11 +32,6 @@ public interface StagedReplica extends AutoCloseable {
     return new long[0];
   }
 
-  /** Whether the copy has rejected a UNIQUE claim, and shows an outdated row in its place. */
-  default boolean awaitsRepair() {
-    return false;
-  }
-
   /** Completes the copy; {@link #store} is closed. Call it when the copy is complete, once. */
   Snapshot seal();
 

@@ -29,12 +29,14 @@ import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.peer.SettingsWatch;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
 import dev.marmot.node.reset.ReturningRows;
 import dev.marmot.node.restore.DatabaseRestore;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.DatabaseBackups;
+import dev.marmot.node.snapshot.MirrorSurvey;
 import dev.marmot.node.snapshot.Recovery;
 import dev.marmot.node.snapshot.SnapshotDonor;
 import dev.marmot.node.snapshot.SnapshotSaver;
@@ -112,25 +114,27 @@ final class Assembly {
   NodeControl assemble(Consumer<String> progress) throws IOException {
     Claim claim = parts.add(Claim.of(config));
     NodeDirectory directory = claim.directory();
+    NodeMirror.announce(config, directory.identity().map(NodeIdentity::getFormat).orElse(0));
     new FormatOneMigration(config, directory).run(progress);
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
-    ClusterFormat format = new ClusterFormat(identity.getFormat(), directory::format);
+    ClusterFormat format = format(prepared, directory);
     LateParts late = new LateParts();
     ConflictSharing sharing =
         parts.add(new ConflictSharing(self, store, late.raft(), late.peers()));
     retain(store, directory, sharing);
-    Replicator replicator = new ProtocolSettings(config, prepared).replicator();
+    Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
     SnapshotDonor donor = parts.add(donor(replicator, store));
-    VerifyReadings readings = parts.add(new VerifyReadings(self.value(), store));
+    VerifyReadings readings = parts.add(readings(store, replicator));
     replicator.onFence(readings::fired);
     replicator.onOlderCopy(failed::accept);
     SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
     FirstStart first =
-        new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
+        new FirstStart(prepared.content(), () -> store.state().position(), format, failed)
+            .with(rows);
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     Meters meters = meters(replicator, late);
     ConflictFetcher fetcher = parts.add(new ConflictFetcher(self, late.raft(), store, replicator));
@@ -138,6 +142,7 @@ final class Assembly {
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings = settings(store);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
+    addAll(handlers, MirrorSurvey.handlers(replicator));
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     Availability availability = new Availability(config, parts, replica, proxy);
@@ -176,6 +181,17 @@ final class Assembly {
                     store.settings().map(ClusterSettings::defaults).orElse(SharedOptions.DEFAULT)),
             store::settings,
             store.policy()::present));
+  }
+
+  /** The only founder of a cluster has no other member to ask. */
+  private static ClusterFormat format(Prepared prepared, NodeDirectory directory) {
+    ClusterFormat format = new ClusterFormat(prepared.identity().getFormat(), directory::format);
+    if (!prepared.joining()
+        && prepared.members().size() == 1
+        && prepared.store().state().position() < 0) {
+      format.follow(ClusterFormat.SUPPORTED);
+    }
+    return format;
   }
 
   private RaftNode openRaft(RaftOptions options, Replicator replicator) throws IOException {
@@ -226,7 +242,12 @@ final class Assembly {
         parts.add(new ConflictExchange(raft, self, store, replicator, fetcher));
     List<Supplier<Optional<String>>> obstacles = obstacles(node);
     obstacles.addAll(
-        List.of(recovery::state, first::state, opened.rows()::state, returning::state));
+        List.of(
+            opened.feed().mirror()::state,
+            recovery::state,
+            first::state,
+            opened.rows()::state,
+            returning::state));
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
@@ -295,10 +316,11 @@ final class Assembly {
         (agreed, take) -> {
           if (!first.isOver()) {
             opened.rows().keep(agreed, take);
-            // All founders are up, so the cluster has its newest format when it is ready.
-            node.peers().hearAll().join();
           }
           takePart(raft, first, agreed);
+          if (!opened.prepared().joining()) {
+            node.peers().awaitFormat().join(); // no node of this version repairs rows of format 5
+          }
           node.replicator().start(raft, () -> leadsOrderLog(raft));
           opened.rows().allowWritesLater(failed);
           later.forEach(Runnable::run);
@@ -329,6 +351,13 @@ final class Assembly {
   private SnapshotDonor donor(Replicator replicator, SqliteReplicaStore store) {
     return new SnapshotDonor(
         self.value(), replicator::donate, store::heldBackRows, () -> replicator.state().position());
+  }
+
+  private VerifyReadings readings(SqliteReplicaStore store, Replicator replicator) {
+    return new VerifyReadings(
+        self.value(),
+        store,
+        () -> replicator.mirror().lack().filter(MirrorGate.Lack::lost).map(MirrorGate.Lack::why));
   }
 
   private RegularVerify verify(NodeParts node, VerifyReadings readings) {

@@ -77,7 +77,7 @@ final class MemberAssembly {
     progress.accept("opening the raft logs");
     this.format = new ClusterFormat(start.identity().getFormat(), directory::format);
     this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft);
-    this.first = new FirstStart(start.content(), this::position, failed);
+    this.first = new FirstStart(start.content(), this::position, format, failed);
   }
 
   /**

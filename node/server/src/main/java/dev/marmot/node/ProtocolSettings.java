@@ -2,6 +2,7 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.SchemaHold;
@@ -17,7 +18,7 @@ import java.util.function.Predicate;
 
 /** What the options of a node mean for its replication and its raft logs. Immutable. */
 record ProtocolSettings(NodeConfig config, Prepared prepared) {
-  Replicator replicator() {
+  Replicator replicator(ClusterFormat format) {
     Replicator replicator =
         new Replicator(
             config.self().value(),
@@ -34,6 +35,7 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));
+    replicator.decideIf(format::decides);
     replicator.breaker().limit(config.replication().maxRemovedRows());
     if (config.replication().schema() == SchemaMode.HOLD) {
       replicator.hold(SchemaHold.of(prepared.store().schema()));

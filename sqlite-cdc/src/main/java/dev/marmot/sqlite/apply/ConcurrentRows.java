@@ -62,31 +62,18 @@ final class ConcurrentRows {
   void resolveWaiting(List<RowImage> rows) {
     for (RowImage image : rows) {
       ReplicaRow row = tx.row(image);
-      Optional<ReplicaRow> waiting = row.held().filter(Held::waiting).map(it -> tx.row(it.image()));
-      if (waiting.isPresent() && !keep(waiting.get())) {
+      if (row.held().filter(Held::waiting).isEmpty()) {
+        continue;
+      }
+      if (undoing(row).isPresent()) {
+        // The mirror has kept it, so only pending rows of this file can be in its way.
+        tx.row(row.held().orElseThrow().image()).hold(change.origin(), Held.CONTESTED);
+      } else {
         lost(image);
-        undoing(row).ifPresent(it -> it.notUndone(dropped(image)));
         row.unhold();
         row.resend();
       }
     }
-  }
-
-  /** In a table that merges, the row waits for a repair of itself or of its duplicate. */
-  private boolean keep(ReplicaRow row) {
-    Optional<MergeTarget> target = undoing(row);
-    if (target.isEmpty() || target.get().violatesCheck(row)) {
-      return target.isPresent();
-    }
-    if (!colliders(row).isEmpty()) {
-      row.hold(change.origin(), Held.CONTESTED);
-      return true;
-    }
-    boolean stored = store(row.image(), collider -> false);
-    if (stored) {
-      row.unhold();
-    }
-    return stored;
   }
 
   /** Stores this node's rows again; the author's rows are in the tables or hidden by them. */
@@ -185,7 +172,7 @@ final class ConcurrentRows {
     }
   }
 
-  /** The author repairs such a row, and this node's writes merge with that. */
+  /** The mirror corrects such a row, and this node's writes merge with that. */
   private boolean isOrderedInvalid(ReplicaRow row, Versions versions) {
     return versions
         .ordered()
@@ -218,7 +205,7 @@ final class ConcurrentRows {
 
   /** Empty if the row's table does not merge. */
   private Optional<MergeTarget> undoing(ReplicaRow row) {
-    return tx.merging().filter(it -> it.merges(row.image().table()) && it.repairsYield());
+    return tx.merging().filter(it -> it.merges(row.image().table()));
   }
 
   /** Undoes what the schema refuses of a pending row, and then of pending rows in its way. */

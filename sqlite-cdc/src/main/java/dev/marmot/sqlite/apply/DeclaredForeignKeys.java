@@ -38,6 +38,7 @@ final class DeclaredForeignKeys implements AutoCloseable {
   private final Map<String, List<Declared>> byChild = new HashMap<>();
   private final Map<String, List<Declared>> byParent = new HashMap<>();
   private final IdentityHashMap<Declared, CastQuery> lookups = new IdentityHashMap<>();
+  private final IdentityHashMap<Declared, CastQuery> childLookups = new IdentityHashMap<>();
 
   /**
    * @param from places of its columns in the child's key followed by its values
@@ -116,20 +117,12 @@ final class DeclaredForeignKeys implements AutoCloseable {
     return tables == present;
   }
 
-  boolean isEmpty() {
-    return byChild.isEmpty();
-  }
-
   List<Declared> from(String child) {
     return byChild.getOrDefault(child, List.of());
   }
 
   List<Declared> to(String parent) {
     return byParent.getOrDefault(parent, List.of());
-  }
-
-  boolean hasParent(Declared key, List<SqliteValue> values) throws SQLException {
-    return parent(key, values).isPresent();
   }
 
   /**
@@ -175,30 +168,47 @@ final class DeclaredForeignKeys implements AutoCloseable {
   List<List<SqliteValue>> children(String database, Declared key, List<List<SqliteValue>> parents)
       throws SQLException {
     List<List<SqliteValue>> found = new ArrayList<>();
-    int width = key.from().size();
 
     for (int first = 0; first < parents.size(); first += MOST_PARENTS) {
       List<List<SqliteValue>> some =
           parents.subList(first, Math.min(parents.size(), first + MOST_PARENTS));
-      try (CastQuery query =
-          new CastQuery(
-              connection,
-              p ->
-                  "SELECT %s FROM %s.%s WHERE %s IN (SELECT * FROM (VALUES %s))"
-                      .formatted(
-                          keyColumns(key.child()),
-                          database,
-                          Sql.quote(key.child().name()),
-                          columns(key.child(), key.from()),
-                          IntStream.range(0, some.size())
-                              .mapToObj(i -> parameters(p, i * width, width))
-                              .collect(Collectors.joining(","))))) {
-        query
-            .bind(some.stream().flatMap(List::stream).toList())
-            .forEach(row -> found.add(row.values(0, RowReader.keyArity(key.child()))));
+      if (some.size() == 1 && database.equals("main")) {
+        read(
+            childLookups.computeIfAbsent(key, it -> childQuery(database, key, 1)),
+            key,
+            some,
+            found);
+      } else {
+        try (CastQuery query = childQuery(database, key, some.size())) {
+          read(query, key, some, found);
+        }
       }
     }
     return found;
+  }
+
+  private CastQuery childQuery(String database, Declared key, int parents) {
+    int width = key.from().size();
+    return new CastQuery(
+        connection,
+        p ->
+            "SELECT %s FROM %s.%s WHERE %s IN (SELECT * FROM (VALUES %s))"
+                .formatted(
+                    keyColumns(key.child()),
+                    database,
+                    Sql.quote(key.child().name()),
+                    columns(key.child(), key.from()),
+                    IntStream.range(0, parents)
+                        .mapToObj(i -> parameters(p, i * width, width))
+                        .collect(Collectors.joining(","))));
+  }
+
+  private static void read(
+      CastQuery query, Declared key, List<List<SqliteValue>> parents, List<List<SqliteValue>> found)
+      throws SQLException {
+    query
+        .bind(parents.stream().flatMap(List::stream).toList())
+        .forEach(row -> found.add(row.values(0, RowReader.keyArity(key.child()))));
   }
 
   /** What ON DELETE SET DEFAULT stores. */
@@ -227,6 +237,9 @@ final class DeclaredForeignKeys implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     for (CastQuery query : lookups.values()) {
+      query.close();
+    }
+    for (CastQuery query : childLookups.values()) {
       query.close();
     }
   }

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.Outlook.OpenTransactions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
@@ -11,6 +12,7 @@ import dev.marmot.sqlite.kept.KeptRows;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +22,18 @@ final class FileOutlook implements Outlook {
   private final Query dataVersion;
   private final Connection connection;
   private final KeptRows kept;
+  private final Supplier<Optional<MergePhase>> phase;
   private final Supplier<TableSet<TableWriter>> tables;
   private final ApplicationTransactions application;
   private @Nullable WriteTurn turn;
 
-  FileOutlook(Connection connection, KeptRows kept, Supplier<TableSet<TableWriter>> tables)
+  FileOutlook(
+      Connection connection,
+      KeptRows kept,
+      Supplier<TableSet<TableWriter>> tables,
+      Supplier<Optional<MergePhase>> phase)
       throws SQLException {
+    this.phase = phase;
     this.dataVersion = new Query(connection, "PRAGMA main.data_version");
     this.connection = connection;
     this.kept = kept;
@@ -45,6 +53,11 @@ final class FileOutlook implements Outlook {
   @Override
   public boolean keepsAside() {
     return kept.keepsAway();
+  }
+
+  @Override
+  public Optional<MergePhase> mirrorPhase() {
+    return phase.get();
   }
 
   @Override

@@ -28,9 +28,6 @@ final class LoggedAgain {
   private final Set<Row> documents = new HashSet<>();
   private final Set<RowKey> pending = new HashSet<>();
 
-  /** The pending keys that only repairs have written in this transaction. */
-  private final Set<RowKey> repairs = new HashSet<>();
-
   private boolean sends = true;
 
   /**
@@ -49,11 +46,7 @@ final class LoggedAgain {
     if (merged == null) {
       return HookSql.OWN_MARK;
     }
-    boolean deleted = merged.find(row.key()) == null;
-    if (repairs.contains(merged.rowKey(row.key()))) {
-      return deleted ? HookSql.REPAIR_DELETE_MARK : HookSql.REPAIR_MARK;
-    }
-    return deleted ? HookSql.DELETE_MARK : HookSql.MARK;
+    return merged.find(row.key()) == null ? HookSql.DELETE_MARK : HookSql.MARK;
   }
 
   LoggedAgain(SchemaTracker<?> tracker) {
@@ -64,30 +57,13 @@ final class LoggedAgain {
     rows.clear();
     documents.clear();
     pending.clear();
-    repairs.clear();
   }
 
   /** The key also counts as pending for the rest of this transaction. */
-  void addPending(TableWriter table, List<SqliteValue> key, RowKey canonical, boolean repair) {
+  void addPending(TableWriter table, List<SqliteValue> key, RowKey canonical) {
     if (pending.add(canonical)) {
       rows.add(new Row(table.schema(), key, false, table));
-      repairs.add(canonical);
     }
-    if (!repair) {
-      repairs.remove(canonical);
-    }
-  }
-
-  void removePending(RowKey canonical) {
-    if (pending.remove(canonical)) {
-      repairs.remove(canonical);
-      rows.removeIf(
-          row -> row.merged() != null && row.merged().rowKey(row.key()).equals(canonical));
-    }
-  }
-
-  boolean isRepair(RowKey key) {
-    return repairs.contains(key);
   }
 
   boolean hasPending() {

@@ -2,12 +2,14 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
@@ -31,6 +33,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +60,8 @@ public final class MergeState {
   private @Nullable Decisions decisions;
   private @Nullable RowEvents history;
   private MergePolicy committed;
+  private MergePhase committedPhase;
+  private final AtomicLong appliedSinceRetry = new AtomicLong();
   private Set<Long> uncertain = Set.of();
 
   /** The schema under which they were read; only a change of it makes a table uncertain. */
@@ -67,6 +72,7 @@ public final class MergeState {
 
   // Of the present transaction.
   private MergePolicy policy;
+  private MergePhase phase;
   private boolean wrote;
   private final Set<Long> lost = new HashSet<>();
   private final Set<Long> rebased = new HashSet<>();
@@ -78,7 +84,6 @@ public final class MergeState {
   private long covered;
   private long scanUpTo;
   private boolean invalidates;
-  private boolean repairsAsPrimary;
 
   MergeState(
       Connection connection,
@@ -92,6 +97,8 @@ public final class MergeState {
     this.committed =
         memory.meta(MergePolicy.KEY).map(MergePolicy::parse).orElse(MergePolicy.OVERWRITE);
     this.policy = committed;
+    this.committedPhase = memory.phase();
+    this.phase = committedPhase;
   }
 
   /** Call once for the application's file, and never for a copy. */
@@ -106,6 +113,7 @@ public final class MergeState {
    */
   void begin(OptionalLong newest) throws SQLException {
     policy(committed);
+    phase = committedPhase;
     wrote = false;
     lost.clear();
     rebased.clear();
@@ -116,7 +124,7 @@ public final class MergeState {
     covered = memory.state().newestOwnSeq();
     warnings.clear();
     invalidates = false;
-    repairsAsPrimary = false;
+
     uncertainIn = uncertain.isEmpty() ? uncertainIn : null; // they may have been compared since
     scanUpTo = newest.orElse(0);
   }
@@ -180,21 +188,27 @@ public final class MergeState {
     policy(next);
   }
 
+  MergePhase phase() {
+    return phase;
+  }
+
+  public void changePhase(MergePhase next) throws SQLException {
+    if (!next.equals(phase)) {
+      try (Query query = new Query(connection, "REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
+        query.bind(1, MergePhase.KEY).bind(2, next.text()).update();
+      }
+      phase = next;
+    }
+  }
+
+  /** Between transactions; empty unless a mirror decides. */
+  Optional<MergePhase> mirrorPhase() {
+    boolean oneWriter = memory.state().writers().hasOneWriter();
+    return Optional.of(committedPhase).filter(it -> committed.needsMirror(options, oneWriter, it));
+  }
+
   boolean isActive() {
     return images != null && images.isActive();
-  }
-
-  /** Whether this file repairs the conflicts that it meets. */
-  boolean repairs() {
-    return isActive() || repairsAsPrimary;
-  }
-
-  boolean repairsYield() {
-    return images != null;
-  }
-
-  void repairAsPrimary() {
-    repairsAsPrimary = images != null;
   }
 
   boolean merges(String table) {
@@ -311,9 +325,14 @@ public final class MergeState {
     }
   }
 
-  /** The resend or repair in this change log row is cancelled, so its key is no longer pending. */
+  /** The resend in this change log row is cancelled, so its key is no longer pending. */
   void cancelled(long keyHash, long seq) {
     cancelled.put(keyHash, seq);
+  }
+
+  /** Rows that were applied since the deferred keys were last tried. */
+  AtomicLong appliedSinceRetry() {
+    return appliedSinceRetry;
   }
 
   Set<Long> lost() {
@@ -353,6 +372,10 @@ public final class MergeState {
             memory.meta(MergePolicy.KEY, policy.text());
           }
           committed = policy;
+          if (!phase.equals(committedPhase)) {
+            memory.meta(MergePhase.KEY, phase.text());
+          }
+          committedPhase = phase;
           lastWarnings.putAll(warnings);
           if (images != null) {
             images.committed(

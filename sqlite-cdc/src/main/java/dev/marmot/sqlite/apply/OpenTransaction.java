@@ -109,7 +109,7 @@ public final class OpenTransaction {
   }
 
   /** A part that gives something back. */
-  interface Source<T> {
+  public interface Source<T> {
     T get() throws SQLException;
   }
 }

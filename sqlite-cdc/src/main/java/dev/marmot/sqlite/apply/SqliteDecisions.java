@@ -2,12 +2,16 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.DecisionLog;
+import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.RowImage;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /**
  * A mirror's decisions and history, or a file's view of them. Confined to one apply transaction.
  */
-record SqliteDecisions(OpenTransaction open, MergeState state) implements DecisionLog {
+record SqliteDecisions(OpenTransaction open, MergeState state, boolean isCopy)
+    implements DecisionLog {
   @Override
   public void keep(long position, long number, Decision decision) {
     open.run("keep a decision", () -> state.decisions().add(position, number, decision));
@@ -21,6 +25,33 @@ record SqliteDecisions(OpenTransaction open, MergeState state) implements Decisi
   @Override
   public void add(Event event) {
     open.run("write the history of a row", () -> state.history().add(event));
+  }
+
+  @Override
+  public void forget(Event.Kind kind, long keyHash) {
+    open.run("write the history of a row", () -> state.history().remove(kind, keyHash));
+  }
+
+  @Override
+  public List<Event> ofKind(Event.Kind kind) {
+    return open.get("read the history", () -> state.history().ofKind(kind));
+  }
+
+  @Override
+  public void addInverses(long position, long file, List<RowImage> inverses) {
+    open.run("write the history", () -> state.history().addInverses(position, file, inverses));
+  }
+
+  @Override
+  public void forEachInverse(long from, long file, ObjLongConsumer<RowImage> visitor) {
+    open.run("read the history", () -> state.history().forEachInverse(from, file, visitor));
+  }
+
+  @Override
+  public void forgetHistory() {
+    if (isCopy) {
+      open.run("forget the history", () -> state.history().clear());
+    }
   }
 
   @Override

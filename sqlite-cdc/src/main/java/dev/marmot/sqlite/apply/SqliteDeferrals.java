@@ -6,6 +6,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** The deferred keys of the write connection's file. Confined to one apply transaction. */
 record SqliteDeferrals(RowContext in) implements Deferrals {
@@ -38,7 +39,33 @@ record SqliteDeferrals(RowContext in) implements Deferrals {
 
   @Override
   public boolean contains(ReplicaRow row) {
-    return in.open().get("read deferred rows", () -> in.kept().parked().isDeferred(key(row)));
+    return mayExist()
+        && in.open().get("read deferred rows", () -> in.kept().parked().isDeferred(key(row)));
+  }
+
+  @Override
+  public boolean mayExist() {
+    return in.kept().parked().any();
+  }
+
+  @Override
+  public long count() {
+    return in.open().get("read deferred rows", in.kept().parked()::countDeferred);
+  }
+
+  @Override
+  public long addApplied(int rows) {
+    return in.side().merging().appliedSinceRetry().addAndGet(rows);
+  }
+
+  @Override
+  public void retried() {
+    in.side().merging().appliedSinceRetry().set(0);
+  }
+
+  @Override
+  public OptionalLong oldest() {
+    return in.open().get("read deferred rows", in.kept().parked()::oldestDeferred);
   }
 
   @Override

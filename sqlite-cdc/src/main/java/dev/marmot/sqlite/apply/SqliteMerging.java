@@ -6,14 +6,13 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Constraints;
 import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.Deferrals;
-import dev.marmot.sqlite.ForeignKeyChecks;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
@@ -22,9 +21,7 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.patch.RememberedRows;
 import dev.marmot.sqlite.patch.TableRules;
-import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,28 +46,27 @@ final class SqliteMerging implements MergeTarget {
   private final RowContext in;
   private final MergeState state;
   private final long applied;
-  private final SqliteForeignKeys foreignKeys;
-  private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
 
-  /** By table, the ordered rows under pending keys that no other node has written. */
-  private final Map<String, Remembered> remembered = new HashMap<>();
+  private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
+  private final Map<Long, Boolean> alteredHere = new HashMap<>();
 
   /** Hashes of the keys under which the mirror, read before the present entry, still has a row. */
   private final Set<Long> vacated = new HashSet<>();
 
+  /** Of the present policy. */
+  private SqliteConstraints constraints;
+
   private long covered;
   private long coveredNewest;
 
-  /** Of the present change set; empty for a snapshot. */
-  private OptionalLong capturedMillis = OptionalLong.empty();
+  /** Of the present change set. */
+  private long capturedMillis;
 
   /** In an installation, this node's versions that the snapshot has, by key hash. */
   private Optional<Map<Long, List<RowImage>>> sentEarlier = Optional.empty();
 
   /** Read when an undo first needs it. */
   private @Nullable Map<Long, List<RememberedRows.Version>> outbox;
-
-  private record Remembered(Map<RowKey, RowImage> rows, HiddenValues values) {}
 
   /**
    * @param applied newest change log row of the change sets that the file had before
@@ -80,7 +77,7 @@ final class SqliteMerging implements MergeTarget {
     this.state = in.side().merging();
     this.applied = applied;
     this.covered = applied;
-    this.foreignKeys = new SqliteForeignKeys(tx, in, table -> remembered(table).rows().values());
+    this.constraints = new SqliteConstraints(tx, in);
   }
 
   @Override
@@ -90,22 +87,27 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean merges(String table) {
-    return state.repairs() && state.merges(table);
-  }
-
-  @Override
-  public boolean repairsYield() {
-    return state.repairsYield();
-  }
-
-  @Override
-  public void mergeAsPrimary() {
-    state.repairAsPrimary();
+    return usesMirror() && state.merges(table);
   }
 
   @Override
   public boolean policyMerges(String table) {
-    return state.merges(table) && !tx.hasOneWriter();
+    return state.merges(table);
+  }
+
+  @Override
+  public boolean usesMirror() {
+    return state.policy().needsMirror(in.side().options(), tx.hasOneWriter(), state.phase());
+  }
+
+  @Override
+  public MergePhase phase() {
+    return state.phase();
+  }
+
+  @Override
+  public void changePhase(MergePhase next) {
+    in.open().run("save the phase of merging", () -> state.changePhase(next));
   }
 
   @Override
@@ -129,6 +131,7 @@ final class SqliteMerging implements MergeTarget {
     }
     if (next.version() == state.policy().version() + 1) {
       in.open().run("save the merge policy", () -> state.changePolicy(next));
+      constraints = new SqliteConstraints(tx, in);
     }
   }
 
@@ -167,23 +170,23 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean areDuplicates(RowImage later, RowImage earlier) {
-    return upserts(later.table())
-        || foreignKeys.passChildren(later, earlier)
-        || (foreignKeys.isReferenced(later)
-            && !state.policy().keepsDistinct(later.table())
-            && rules(tx.row(later))
-                .filter(
-                    it ->
-                        it.differOnlyInTime(
-                            later,
-                            earlier,
-                            capturedMillis.orElseGet(in.side().options().clock()::millis)))
+    String table = later.table();
+    if (upserts(table)) {
+      return true;
+    }
+
+    return !constraints.keys().to(table).isEmpty()
+        && !state.policy().keepsDistinct(table)
+        && (later.values().equals(earlier.values())
+            || state.policy().says(PolicyRule.Kind.FOLLOW, table)
+            || rules(tx.row(later))
+                .filter(it -> it.differOnlyInTime(later, earlier, capturedMillis))
                 .isPresent());
   }
 
   @Override
   public void capturedAt(long millis) {
-    capturedMillis = OptionalLong.of(millis);
+    capturedMillis = millis;
   }
 
   @Override
@@ -209,6 +212,33 @@ final class SqliteMerging implements MergeTarget {
     MigratedTable here = tracker.known().get().tables().get(id);
     MigratedTable there = tracker.ordered().tables().get(id);
     return here != null && there != null && !here.hasChecksOf(there);
+  }
+
+  @Override
+  public boolean isAlteredHere(ReplicaRow row) {
+    SchemaTracker<?> tracker = in.side().tracker();
+    if (!(row instanceof TableRow stored) || tracker.known().isEmpty()) {
+      return false;
+    }
+    long id = stored.table().schema().identity();
+    return alteredHere.computeIfAbsent(
+        id,
+        it ->
+            !Objects.equals(
+                tracker.known().get().tables().get(it), tracker.ordered().tables().get(it)));
+  }
+
+  @Override
+  public List<RowImage> refusedBySchema(int origin, LongPredicate unseen) {
+    return in.side()
+        .migration()
+        .map(
+            it ->
+                in.open()
+                    .get(
+                        "check the rows of a table",
+                        () -> new RefusedBySchema(tx, in.side(), it).find(origin, unseen)))
+        .orElse(List.of());
   }
 
   @Override
@@ -250,7 +280,6 @@ final class SqliteMerging implements MergeTarget {
     covered = Math.max(covered, maxSeq);
     state.ownApplied(covered);
     coveredNewest = Math.max(coveredNewest, newest);
-    remembered.clear();
   }
 
   @Override
@@ -379,8 +408,7 @@ final class SqliteMerging implements MergeTarget {
     return recall(row, rows -> rows.wasUpdatedLast(row.image())).orElse(false);
   }
 
-  @Override
-  public Optional<List<SqliteValue>> formerKey(ReplicaRow row) {
+  private Optional<List<SqliteValue>> formerKey(ReplicaRow row) {
     return hasLostLocalWrites(row)
         ? Optional.empty()
         : recall(row, rows -> rows.formerKey(row.image()));
@@ -514,64 +542,8 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public void send(ReplicaRow row) {
-    send(row, false);
-  }
-
-  @Override
-  public void sendRepair(ReplicaRow row) {
-    send(row, true);
-  }
-
-  private void send(ReplicaRow row, boolean repair) {
     if (row instanceof TableRow stored && !isCopy()) {
-      in.side().again().addPending(stored.table(), row.image().key(), stored.key(), repair);
-    }
-  }
-
-  @Override
-  public boolean isRepair(ReplicaRow row) {
-    if (!(row instanceof TableRow stored)) {
-      return false;
-    }
-    boolean now = in.side().again().isPending(stored.key());
-    if (now && !in.side().again().isRepair(stored.key())) {
-      return false;
-    }
-    return stored.logged().isEmpty()
-        ? now
-        : recall(row, rows -> rows.onlyRepairs(row.image(), covered)).orElse(false);
-  }
-
-  @Override
-  public void withdrawRepair(ReplicaRow row) {
-    TableRow stored = (TableRow) row;
-    in.side().again().removePending(stored.key());
-    OptionalLong newest = stored.logged();
-    if (newest.isPresent()) {
-      in.open().run("withdraw a repair", () -> cancelLogRows(stored));
-      state.cancelled(row.image().keyHash(), newest.getAsLong());
-      row.settle();
-    }
-    state.lost().add(row.image().keyHash());
-  }
-
-  /** Reads all pending rows, since the change log has no index for its keys. */
-  private void cancelLogRows(TableRow row) throws SQLException {
-    ChangeLog changeLog = state.changeLog();
-    TableWriter table = row.table();
-    int arity = RowReader.keyArity(table.schema());
-    List<Long> found = new ArrayList<>();
-    changeLog.tailWithCauses(
-        covered,
-        (seq, number, cause, logged) -> {
-          if (number == table.schema().id()
-              && table.rowKey(changeLog.key(logged, arity)).equals(row.key())) {
-            found.add(seq);
-          }
-          return seq < in.side().newest();
-        });
-    for (long seq : found) {
-      changeLog.cancel(seq);
+      in.side().again().addPending(stored.table(), row.image().key(), stored.key());
     }
   }
 
@@ -583,6 +555,11 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean hasPendingKeys() {
     return in.side().again().hasPending() || !in.side().pending().areNone();
+  }
+
+  @Override
+  public boolean hasBacklog() {
+    return hasPendingKeys() && covered < in.side().newest();
   }
 
   @Override
@@ -601,34 +578,9 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public List<RowImage> shadowedTombstones() {
-    List<RowImage> found = new ArrayList<>();
-    in.open()
-        .run(
-            READ,
-            () ->
-                in.kept()
-                    .hidden()
-                    .forEach(
-                        row -> {
-                          if (row.tombstone() && foreignKeys.isReferenced(row)) {
-                            found.add(row);
-                          }
-                        }));
-    return found;
-  }
-
-  @Override
   public void replaceConflict(Conflict conflict) {
     RowKey key = tx.key(conflict.losing());
     in.open().run("log a conflict", () -> in.kept().conflicts().replace(key, conflict));
-  }
-
-  @Override
-  public boolean logUnlessTaken(Conflict conflict) {
-    RowKey key = tx.key(conflict.losing());
-    return in.open()
-        .get("log a conflict", () -> in.kept().conflicts().addUnlessTaken(key, conflict));
   }
 
   @Override
@@ -638,59 +590,17 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public ForeignKeyChecks foreignKeys() {
-    return foreignKeys;
-  }
-
-  @Override
   public Constraints constraints() {
-    return new SqliteConstraints(foreignKeys);
+    return constraints;
   }
 
   @Override
   public DecisionLog decisions() {
-    return new SqliteDecisions(in.open(), state);
+    return new SqliteDecisions(in.open(), state, isCopy());
   }
 
   @Override
   public Deferrals deferrals() {
     return new SqliteDeferrals(in);
-  }
-
-  @Override
-  public List<RowImage> rememberedColliders(ReplicaRow row) {
-    if (!(row instanceof TableRow stored) || !merges(row.image().table()) || !hasPendingKeys()) {
-      return List.of();
-    }
-    Remembered all = remembered(stored.table());
-    List<RowImage> colliders = new ArrayList<>();
-    for (RowKey other : all.values().candidates(row.image())) {
-      RowImage there = Objects.requireNonNull(all.rows().get(other));
-      if (!other.equals(stored.key())
-          && in.open().judge(READ, () -> stored.table().unique().collide(row.image(), there))) {
-        ReplicaRow collider = tx.row(there);
-        if (collider.pending().isPresent()
-            && collider.hidden().isEmpty()
-            && isUntouched(collider)) {
-          colliders.add(there);
-        }
-      }
-    }
-    return colliders;
-  }
-
-  private Remembered remembered(TableWriter table) {
-    return remembered.computeIfAbsent(table.schema().name(), name -> remember(table));
-  }
-
-  private Remembered remember(TableWriter table) {
-    Map<RowKey, RowImage> rows = new HashMap<>();
-    String name = table.schema().name();
-    for (RowImage row : ask(all -> Optional.of(all.of(name, covered))).orElse(Map.of()).values()) {
-      if (!row.tombstone() && state.isValid(row.keyHash())) {
-        rows.put(table.rowKey(row.key()), row);
-      }
-    }
-    return new Remembered(rows, new HiddenValues(table.unique(), rows));
   }
 }

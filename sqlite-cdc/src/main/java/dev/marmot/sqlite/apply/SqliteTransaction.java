@@ -82,6 +82,11 @@ public final class SqliteTransaction implements ApplyTransaction {
     open.run(what, part);
   }
 
+  /** The same with a result. */
+  public <T> T get(String what, OpenTransaction.Source<T> part) {
+    return open.get(what, part);
+  }
+
   @Override
   public ReplicaRow row(RowImage image) {
     return find(image);

@@ -150,7 +150,7 @@ final class TableRow extends SqliteRow {
   }
 
   /** A row that is stored with the image's unique values leaves no room for another with them. */
-  private boolean keepsItsPlace() {
+  boolean keepsItsPlace() {
     Optional<StoredRow> known = in.read().get(key());
     return known != null
         && known.isPresent()

@@ -107,7 +107,7 @@ public final class WriteSide implements AutoCloseable {
     this.books = Bookkeeping.open(connection);
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());
     this.kept.begin();
-    this.outlook = new FileOutlook(connection, kept, tracker::tables);
+    this.outlook = new FileOutlook(connection, kept, tracker::tables, merging::mirrorPhase);
     this.newestSeq =
         new Query(connection, "SELECT ifnull(max(seq),0) FROM main.__marmot_change_log");
     this.trimLog =
@@ -411,7 +411,9 @@ public final class WriteSide implements AutoCloseable {
 
   private void checkSetBack(ReplicaState state) throws SQLException {
     try {
-      setBack.run(state, newest, seqFloor);
+      if (again.sends()) { // only Marmot writes a copy
+        setBack.run(state, newest, seqFloor);
+      }
     } catch (SQLException | RuntimeException e) {
       rollback();
       throw e;

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.bookkeeping;
 
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.LogRow;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.db.OwnTable;
@@ -333,5 +334,9 @@ public final class BookkeepingMemory {
   /** Whether rows may differ from the order log without being pending. */
   public boolean awaitsSnapshot() {
     return meta(MUST_INSTALL).isPresent() || meta(ROLLBACK).isPresent();
+  }
+
+  public MergePhase phase() {
+    return meta(MergePhase.KEY).map(MergePhase::parse).orElse(MergePhase.NONE);
   }
 }

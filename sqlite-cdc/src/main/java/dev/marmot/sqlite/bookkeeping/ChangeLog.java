@@ -287,9 +287,12 @@ public final class ChangeLog implements AutoCloseable {
     DELETED,
     /** Marmot has logged the key, whose row may have been written or deleted. */
     UNKNOWN,
-    /** Marmot has written it, to resolve a conflict. */
+    /**
+     * A release of format 4 or 5 has written it as a repair; the mark is 2^33 below that of a
+     * write.
+     */
     REPAIRED,
-    /** Marmot has deleted it, to resolve a conflict. */
+    /** The same for a delete; the mark is 2^34 above that of a write. */
     REMOVED,
     /** Another node's write has replaced all that was written here up to then. */
     LOST

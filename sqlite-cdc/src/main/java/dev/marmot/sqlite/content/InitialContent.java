@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -47,6 +48,7 @@ public final class InitialContent implements AutoCloseable {
   private final TablePatterns excluded;
   private final Consumer<String> progress;
   private @Nullable Reader reader;
+  private @Nullable Connection moment;
 
   private record Reader(Thread thread, Future<List<TableContent>> tables) {}
 
@@ -64,20 +66,34 @@ public final class InitialContent implements AutoCloseable {
   /** Begins to read; nobody can write meanwhile. */
   public void begin() throws SQLException {
     close();
-    Connection connection = file.connectReadOnly();
-    try {
-      Statements.execute(connection, "BEGIN");
-      // A transaction reads from the moment of its first read on.
-      var unused = Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema");
-    } catch (SQLException e) {
-      connection.close();
-      throw e;
-    }
+    moment = beginReading();
+    Connection connection = beginReading();
     FutureTask<List<TableContent>> tables = new FutureTask<>(() -> read(connection));
     Thread thread = new Thread(tables, "first-content");
     thread.setDaemon(true);
     thread.start();
     reader = new Reader(thread, tables);
+  }
+
+  private Connection beginReading() throws SQLException {
+    Connection connection = file.connectReadOnly();
+    try {
+      Statements.execute(connection, "BEGIN");
+      // A transaction reads from the moment of its first read on.
+      var unused = Statements.number(connection, "SELECT count(*) FROM main.sqlite_schema");
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /**
+   * A read transaction at that moment, until this is closed; empty if the moment was in an earlier
+   * process.
+   */
+  public Optional<Connection> moment() {
+    return Optional.ofNullable(moment);
   }
 
   /**
@@ -145,6 +161,12 @@ public final class InitialContent implements AutoCloseable {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // it ends by itself
       }
+    }
+    Connection open = moment;
+    try (open) {
+      moment = null;
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("end the reading of " + file.path(), e);
     }
   }
 

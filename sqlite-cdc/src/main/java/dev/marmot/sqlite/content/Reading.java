@@ -109,7 +109,7 @@ public final class Reading implements AutoCloseable {
 
   /**
    * {@link RowImage#keyHash} of every row whose value is not what the order log made it, or is not
-   * in its table: pending and held rows.
+   * in its table: pending, deferred and held rows.
    */
   public Set<Long> undecided() {
     return get(
@@ -118,6 +118,7 @@ public final class Reading implements AutoCloseable {
           Set<Long> hashes = new HashSet<>();
           addPending(hashes);
           HeldRows.forEachKeyHash(connection, hashes::add);
+          ParkedRows.forEachDeferred(connection, hashes::add);
           return hashes;
         });
   }

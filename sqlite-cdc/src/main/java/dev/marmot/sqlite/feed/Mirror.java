@@ -6,9 +6,9 @@ import dev.marmot.sqlite.FeedStore;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.PreparedMigration;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
-import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;
@@ -24,6 +24,7 @@ import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.patch.Decisions;
+import dev.marmot.sqlite.patch.EstimatedKeys;
 import dev.marmot.sqlite.patch.FormerRows;
 import dev.marmot.sqlite.patch.MirrorRows;
 import dev.marmot.sqlite.patch.RowEvents;
@@ -50,17 +51,23 @@ import org.jspecify.annotations.Nullable;
 public final class Mirror implements FeedStore, AutoCloseable {
   private static final long WAL_BYTES = 16 << 20;
 
+  /** SQLite's result codes BUSY, IOERR, FULL and CANTOPEN. */
+  private static final Set<Integer> DISK_FAULTS = Set.of(5, 10, 13, 14);
+
   private final OrderedCopy copy;
   private final Connection connection;
 
   private final Spool spool;
   private final FormerRows former;
-  private final JoinedPositions joined;
+  private final long decidesAfter;
+
   private final Path file;
   private final StoreOptions options;
   private final IdentityHashMap<TableSchema, TableShape> shapes = new IdentityHashMap<>();
   private final IdentityHashMap<TableSchema, Boolean> counted = new IdentityHashMap<>();
   private PieceCutter cutter;
+  private Optional<Seed> seed;
+  private boolean estimates;
   private boolean feeding;
   private boolean keepsFormerRows;
 
@@ -69,20 +76,47 @@ public final class Mirror implements FeedStore, AutoCloseable {
     Statements.execute(connection, "PRAGMA main.journal_size_limit=" + WAL_BYTES);
     Spool.create(connection);
     FormerRows.create(connection);
-    Decisions.create(connection);
+    this.decidesAfter =
+        Waiting.immediately(connection, "open the mirror", () -> beginDecisions(connection));
+    EstimatedKeys.add(connection);
+    this.estimates = EstimatedKeys.anyIn(connection);
     RowEvents.create(connection);
-    this.joined = new JoinedPositions(connection);
+    Seed.create(connection);
+    this.seed = Seed.load(connection);
+    this.connection = connection;
+    this.spool = new Spool(connection, options.clock());
+    if (FormatFiveSpool.isIn(connection)) {
+      change("convert the spool of the feed", () -> FormatFiveSpool.convert(connection, spool));
+    }
     this.file = file;
     this.options = options;
-    this.connection = connection;
 
     this.copy = OrderedCopy.on(connection, options);
-    this.spool = new Spool(connection, options.clock());
     this.former = new FormerRows(connection);
     former.forEachUnknown(copy.store().unknown()::add);
     this.cutter = new PieceCutter(-1, 0, 0, this::spool);
     Statements.execute(connection, "PRAGMA main.synchronous=FULL");
     keepFormerRows(true);
+  }
+
+  /** Notes the position up to which a snapshot or an earlier release has stored no decisions. */
+  private static long beginDecisions(Connection connection) throws SQLException {
+    boolean decided =
+        Statements.number(connection, "SELECT 1 FROM sqlite_schema WHERE name='__marmot__decision'")
+            != 0;
+    if (!decided || FormatFiveSpool.isIn(connection)) {
+      Statements.execute(connection, "DROP TABLE IF EXISTS __marmot__decision_floor");
+    }
+    Statements.execute(
+        connection,
+        "CREATE TABLE IF NOT EXISTS __marmot__decision_floor AS SELECT position FROM __marmot_state");
+    Decisions.create(connection);
+    return Statements.number(connection, "SELECT position FROM __marmot__decision_floor");
+  }
+
+  /** A file cannot follow it to this position or an earlier one, for want of decisions. */
+  public long decidesAfter() {
+    return decidesAfter;
   }
 
   /**
@@ -102,6 +136,19 @@ public final class Mirror implements FeedStore, AutoCloseable {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("open the mirror " + file, e);
     }
+  }
+
+  /**
+   * Whether a failure says nothing about a mirror's content: its disk is full or refuses access.
+   */
+  public static boolean isDiskFault(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if ((cause instanceof SQLException sql && DISK_FAULTS.contains(sql.getErrorCode() & 0xff))
+          || String.valueOf(cause.getMessage()).contains("No space left on device")) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Notes in a sealed copy which keys lack their ordered rows, before it is opened. */
@@ -124,18 +171,51 @@ public final class Mirror implements FeedStore, AutoCloseable {
     return copy.store().unknown().size();
   }
 
+  /** Notes durably in a sealed copy that its rows are estimated, before it is opened. */
+  public static void noteSeed(Path file, Seed seed, long[] pendingKeys) {
+    try (Connection copy = OrderedCopy.connect(file)) {
+      Statements.execute(copy, "PRAGMA main.synchronous=FULL");
+      Statements.execute(copy, "BEGIN");
+      Seed.create(copy);
+      Seed.save(copy, Optional.of(seed));
+      EstimatedKeys.add(copy, pendingKeys);
+      Statements.execute(copy, "COMMIT");
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("make a mirror of " + file, e);
+    }
+  }
+
+  /** Empty unless this mirror waits for the order log to accept it. */
+  public Optional<Seed> seed() {
+    return seed;
+  }
+
+  @Override
+  public boolean isSeeded() {
+    return seed.isPresent();
+  }
+
+  /** Replaces that note. */
+  public void seed(Optional<Seed> next) {
+    change("write the mirror", () -> Seed.save(connection, next));
+    seed = next;
+  }
+
+  /** See {@link EstimatedKeys}. */
+  public boolean hasEstimates() {
+    return estimates;
+  }
+
+  /** The writes that were pending at the seed have replicated. */
+  public void forgetEstimates() {
+    change("write the mirror", () -> EstimatedKeys.clear(connection));
+    estimates = false;
+  }
+
   /** Whether the spool gets the changes. It loses what it has when that ends. */
   public void feed(boolean wanted) {
-    feeding =
-        transact(
-            "write the spool of the feed",
-            () -> {
-              spool.enable(wanted);
-              if (!wanted) {
-                joined.clear();
-              }
-              return wanted;
-            });
+    change("write the spool of the feed", () -> spool.enable(wanted));
+    feeding = wanted;
     copy.side().watch(wanted ? this::changed : null);
   }
 
@@ -161,17 +241,18 @@ public final class Mirror implements FeedStore, AutoCloseable {
     }
   }
 
-  /** The application's file never stands before this position again. */
-  public void forgetUpTo(long position) {
-    var unused =
-        transact(
-            "trim the mirror",
-            () -> {
-              former.trim(position);
-              Decisions.trim(connection, position);
-              RowEvents.trim(connection, replica().state().windowStart());
-              return true;
-            });
+  /**
+   * The application's file never stands before this state again. Its snapshots need the history of
+   * its own writer window.
+   */
+  public void forgetUpTo(ReplicaState file) {
+    change(
+        "trim the mirror",
+        () -> {
+          former.trim(file.position());
+          Decisions.trim(connection, file.position());
+          RowEvents.trim(connection, Math.min(file.windowStart(), replica().state().windowStart()));
+        });
   }
 
   /** Makes a snapshot of a mirror that another thread is writing. */
@@ -201,13 +282,11 @@ public final class Mirror implements FeedStore, AutoCloseable {
       TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after) {
     TableShape shape = shapes.computeIfAbsent(table, TableSchema::shape);
     RowImage old = before == null ? null : RowChange.image(shape, before, image.keyHash());
-    if (after == null) {
-      joined.changed(old == null ? image.keyOnly() : old, image.keyOnly());
-    }
+
     if (after != null) {
       // Another node may send larger rows than this one reads.
       RowImage now = after.whole() ? RowChange.image(shape, after, image.keyHash()) : image.plain();
-      joined.changed(old == null ? now.keyOnly() : old, now);
+
       if (old == null) {
         cutter.add(new RowChange('c', now.keyOnly(), now));
       } else if (!old.sameContent(now)) {
@@ -233,20 +312,10 @@ public final class Mirror implements FeedStore, AutoCloseable {
   }
 
   @Override
-  public Optional<UnrepairedRows> unrepaired() {
-    return feeding ? Optional.of(joined) : Optional.empty();
-  }
-
-  @Override
   public void end() {
     try {
       former.flush();
-      boolean waited = joined.since().isPresent();
-      joined.end(cutter.position(), cutter.millis());
-      if (joined.since().isPresent()) {
-        cutter.suspend();
-      } else if (feeding
-          && (waited || cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position()))) {
+      if (feeding && (cutter.hasRows() || cutter.hasUsedKeys() || spool.has(cutter.position()))) {
         cutter.end();
       }
       if (!keepsFormerRows) {
@@ -264,14 +333,12 @@ public final class Mirror implements FeedStore, AutoCloseable {
     counted.clear();
     begin(changes.position(), changes.origin(), millis);
     if (keepsFormerRows) {
-      var unused =
-          transact(
-              "keep the former rows",
-              () -> {
-                keepConverted(changes);
-                former.flush();
-                return true;
-              });
+      change(
+          "keep the former rows",
+          () -> {
+            keepConverted(changes);
+            former.flush();
+          });
     }
     return copy.store().prepare(migration).reportingTo(applied -> note(changes, applied));
   }
@@ -339,6 +406,20 @@ public final class Mirror implements FeedStore, AutoCloseable {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot(what, e);
     }
+  }
+
+  private interface Change {
+    void run() throws SQLException;
+  }
+
+  private void change(String what, Change change) {
+    var unused =
+        transact(
+            what,
+            () -> {
+              change.run();
+              return true;
+            });
   }
 
   @Override

@@ -1,13 +1,11 @@
 package dev.marmot.sqlite.feed;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -33,10 +31,7 @@ import java.util.function.Predicate;
 public final class MirrorReader implements AutoCloseable {
   private static final int BATCH_BYTES = 256 << 10;
   private static final String PIECES =
-      "SELECT start,piece,%s,%s FROM __marmot__feed WHERE position>?1 AND position<=?2 AND +start>?3 ORDER BY position,start"
-          .formatted(
-              JoinedPositions.around("position", "last"),
-              JoinedPositions.around("position", "millis"));
+      "SELECT start,piece FROM __marmot__feed WHERE position>?1 AND position<=?2 AND +start>?3 ORDER BY position,start";
 
   private final Connection connection;
   private final StoreOptions options;
@@ -90,11 +85,7 @@ public final class MirrorReader implements AutoCloseable {
                 .bind(3, inside)
                 .whileTrue(
                     row -> {
-                      FeedPiece piece =
-                          parse(row.bytes(1)).toBuilder()
-                              .setEndPosition(row.number(2))
-                              .setEndMillis(row.number(3))
-                              .build();
+                      FeedPiece piece = Spool.parse(row.bytes(1));
                       pieces.add(piece);
                       inside = piece.getLast() ? -1 : row.number(0);
                       position = piece.getLast() ? piece.getPosition() : position;
@@ -114,20 +105,11 @@ public final class MirrorReader implements AutoCloseable {
     return read(() -> BackupSettings.ofReplica(connection));
   }
 
-  private static FeedPiece parse(byte[] bytes) {
-    try {
-      return FeedPiece.parseFrom(bytes);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CodecException("cannot read the spool of the feed: a piece is damaged", e);
-    }
-  }
-
   /**
    * Tells the schema and all rows, as they are at one position, and goes on behind it.
    *
    * @param wanted tables whose rows are read, by name
-   * @return false, and nothing is told, while the mirror is between a schema change and its rows,
-   *     or awaits repairs
+   * @return false, and nothing is told, while the mirror is between a schema change and its rows
    */
   public boolean snapshot(Predicate<String> wanted, Consumer<FeedPiece> pieces) {
     return read(

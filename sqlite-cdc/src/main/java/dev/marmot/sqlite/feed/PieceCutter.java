@@ -33,10 +33,6 @@ final class PieceCutter {
     return head.getPosition();
   }
 
-  long millis() {
-    return head.getMillis();
-  }
-
   boolean hasRows() {
     return !images.isEmpty();
   }
@@ -82,16 +78,6 @@ final class PieceCutter {
 
   void end() {
     cut(true);
-  }
-
-  /** Ends the position, but not the transaction. */
-  void suspend() {
-    if (hasRows()) {
-      cut(false);
-    }
-    if (hasUsedKeys()) {
-      pieces.accept(head.toBuilder().putAllUsedKeys(usedKeys).build());
-    }
   }
 
   private void cut(boolean last) {

@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.feed;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
@@ -75,11 +77,19 @@ final class Spool {
     }
   }
 
+  static FeedPiece parse(byte[] bytes) {
+    try {
+      return FeedPiece.parseFrom(bytes);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CodecException("cannot read the spool of the feed: a piece is damaged", e);
+    }
+  }
+
   /** In a transaction. */
   static SpoolSpan span(Connection connection) throws SQLException {
     return new SpoolSpan(
         Statements.number(connection, "SELECT position FROM __marmot__feed_floor"),
-        Statements.number(connection, "SELECT " + JoinedPositions.PUBLISHED),
+        Statements.number(connection, "SELECT position FROM __marmot_state"),
         Statements.number(
             connection, "SELECT " + END + "-ifnull(min(start),0) FROM __marmot__feed"));
   }
@@ -95,12 +105,8 @@ final class Spool {
     try (Query oldest =
         new Query(
             connection,
-            "SELECT start,written,ifnull("
-                + JoinedPositions.around("position", "last")
-                + ",position) FROM __marmot__feed NOT INDEXED"
-                + " WHERE position<="
-                + JoinedPositions.PUBLISHED
-                + " ORDER BY start")) {
+            "SELECT start,written,position FROM __marmot__feed NOT INDEXED"
+                + " WHERE position<=(SELECT position FROM __marmot_state) ORDER BY start")) {
       oldest.whileTrue(
           row -> {
             boolean goes = row.number(0) < firstByte || row.number(1) < firstMillis;
@@ -111,7 +117,7 @@ final class Spool {
           });
     }
     if (floor[0] >= 0) {
-      Statements.execute(connection, "DELETE FROM __marmot__feed_joined WHERE last<=" + floor[0]);
+
       Statements.execute(connection, "DELETE FROM __marmot__feed WHERE position<=" + floor[0]);
       Statements.execute(connection, "UPDATE __marmot__feed_floor SET position=" + floor[0]);
     }

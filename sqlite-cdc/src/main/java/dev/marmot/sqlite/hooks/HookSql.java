@@ -65,12 +65,6 @@ public final class HookSql {
 
   public static final String DELETE_MARK = "(" + MARK + ")+" + DELETED;
 
-  /** The {@code mark} of a repair. Format 3 reads it as that of an ordinary write. */
-  public static final String REPAIR_MARK = "((" + MARK + ")&4294967295)-" + DELETED;
-
-  /** The same for a delete. */
-  public static final String REPAIR_DELETE_MARK = "(" + MARK + ")+" + 2 * DELETED;
-
   /** The {@code mark} of an unchanged row that is resent for its rowid. It reads as a write. */
   public static final String ROWID_MARK = "(random()>>34)-" + (3L << 30);
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * The rows of this node that are pending: they stay what they are, and what the snapshot has in
  * their place is hidden, parked or left out. Confined to the applier thread.
  */
-final class PendingRows {
+final class PendingRows implements AutoCloseable {
   private final WriteSide side;
   private final SqliteTransaction transaction;
   private final Differences differences;
@@ -54,6 +54,11 @@ final class PendingRows {
   // They are closed with the connection to the snapshot.
   private final Map<String, RowReader> readers = new HashMap<>();
   private @Nullable HeldRows rejected;
+
+  private final Map<String, TableWriter> probes = new HashMap<>();
+
+  /** By table, the keys that stay as they are although they are not pending. */
+  private final Map<String, Map<RowKey, List<SqliteValue>>> kept = new HashMap<>();
 
   PendingRows(WriteSide side, SqliteTransaction transaction, Differences differences) {
     this.side = side;
@@ -224,30 +229,78 @@ final class PendingRows {
 
   /** Remembers what the snapshot has under the key. */
   void hide(PendingKey pending) throws SQLException {
-    RowKey key = pending.key();
+    Optional<RowImage> there = inSnapshot(keyOf(pending));
+    if (there.isPresent()) {
+      side.kept().hidden().add(pending.key(), there.get());
+    } else {
+      side.kept().hidden().remove(pending.key());
+    }
+  }
+
+  /** The row or a tombstone; empty if the snapshot has no table that fits. */
+  Optional<RowImage> inSnapshot(RowImage key) throws SQLException {
     if (rejected == null) {
       rejected = differences.heldInSnapshot();
     }
-    Optional<Held> held = rejected.get(key.table(), pending.keyHash());
-    if (held.isPresent()) {
-      side.kept().hidden().add(key, held.get().image());
-      return;
+    Optional<Held> held = rejected.get(key.table(), key.keyHash());
+    TableSchema schema = fitting(key.table());
+    if (held.isPresent() || schema == null) {
+      return held.map(it -> it.image().content());
     }
-    TableWriter table = side.tables().named(key.table());
-    TableSchema schema = differences.snapshotTable(key.table());
-    if (table == null
-        || schema == null
-        || !fitting.computeIfAbsent(
-            key.table(), name -> DifferenceSql.fits(table.schema(), schema))) {
-      side.kept().hidden().remove(key);
-      return;
+    StoredRow row = reader(schema).find(key.key());
+    return Optional.of(
+        row == null
+            ? new RowImage(schema.shape(), key.key(), List.of(), true, false, key.keyHash())
+            : row.image(schema.shape(), key.keyHash()));
+  }
+
+  /** The snapshot's table, if it has the key of this file's. */
+  private @Nullable TableSchema fitting(String name) throws SQLException {
+    TableWriter table = side.tables().named(name);
+    TableSchema schema = differences.snapshotTable(name);
+    return table != null
+            && schema != null
+            && fitting.computeIfAbsent(name, it -> DifferenceSql.fits(table.schema(), schema))
+        ? schema
+        : null;
+  }
+
+  /** Tombstones of the snapshot's rows that have one of this row's UNIQUE values. */
+  List<RowImage> colliders(RowImage row) throws SQLException {
+    TableSchema schema = fitting(row.table());
+    if (schema == null || schema.uniqueIndexes().isEmpty()) {
+      return List.of();
     }
-    long seq = side.pending().newestSeq(table.schema().id(), key.canonical()).orElseThrow();
-    List<SqliteValue> values = side.changeLog().keyAt(seq, RowReader.keyArity(table.schema()));
-    StoredRow row = reader(schema).find(values);
-    RowImage none = new RowImage(schema.shape(), values, List.of(), true, false, pending.keyHash());
-    RowImage there = row == null ? none : row.image(schema.shape(), pending.keyHash());
-    side.kept().hidden().add(key, there);
+    TableWriter table = Objects.requireNonNull(side.tables().named(row.table()));
+    return SnapshotRows.colliders(probe(schema), row).stream()
+        .map(it -> table.image(it, table.keys().keyHash(table.keys().encode(it.key()))).keyOnly())
+        .toList();
+  }
+
+  private TableWriter probe(TableSchema inSnapshot) throws SQLException {
+    TableWriter probe = probes.get(inSnapshot.name());
+    if (probe == null) {
+      probe =
+          new TableWriter(
+              differences.reading(),
+              inSnapshot,
+              differences.encoding(),
+              side.maxRowBytes(),
+              side.triggers());
+      probes.put(inSnapshot.name(), probe);
+    }
+    return probe;
+  }
+
+  void keep(RowImage key) {
+    kept.computeIfAbsent(key.table(), it -> new HashMap<>()).put(transaction.key(key), key.key());
+  }
+
+  @Override
+  public void close() throws SQLException {
+    for (TableWriter probe : probes.values()) {
+      probe.close();
+    }
   }
 
   private RowReader reader(TableSchema inSnapshot) {
@@ -288,17 +341,14 @@ final class PendingRows {
    */
   void keepOut(TableDifference difference, TableWriter table, boolean park) throws SQLException {
     forEachKey(table, difference::forget);
+    for (List<SqliteValue> key : kept.getOrDefault(table.schema().name(), Map.of()).values()) {
+      difference.forget(key);
+    }
     if (table.schema().uniqueIndexes().isEmpty()) {
       return;
     }
-    try (RowReader mine = new RowReader(side.connection(), table.schema(), side.maxRowBytes());
-        TableWriter theirs =
-            new TableWriter(
-                differences.reading(),
-                difference.snapshot(),
-                differences.encoding(),
-                side.maxRowBytes(),
-                side.triggers())) {
+    try (RowReader mine = new RowReader(side.connection(), table.schema(), side.maxRowBytes())) {
+      TableWriter theirs = probe(difference.snapshot());
       forEachKey(
           table,
           key -> {
@@ -323,7 +373,7 @@ final class PendingRows {
       StoredRow collider, TableDifference difference, TableWriter table, boolean park)
       throws SQLException {
     RowKey own = table.rowKey(collider.key());
-    if (contain(own)) {
+    if (contain(own) || kept.getOrDefault(table.schema().name(), Map.of()).containsKey(own)) {
       return;
     }
     difference.remove(collider.key(), table);

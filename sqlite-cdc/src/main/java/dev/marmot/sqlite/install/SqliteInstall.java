@@ -6,6 +6,8 @@ import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.InstallTransaction.Since;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
@@ -18,6 +20,7 @@ import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.bookkeeping.WriterHistory;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.kept.MovedRows;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -319,6 +322,23 @@ public final class SqliteInstall implements InstallTransaction {
   }
 
   @Override
+  public Optional<RowImage> ordered(RowImage key) {
+    return transaction
+        .get("read a row of the snapshot", () -> pending.inSnapshot(key))
+        .map(row -> transaction.row(row).image());
+  }
+
+  @Override
+  public List<RowImage> colliders(RowImage row) {
+    return transaction.get("read what collides in the snapshot", () -> pending.colliders(row));
+  }
+
+  @Override
+  public void keep(RowImage key) {
+    pending.keep(key);
+  }
+
+  @Override
   public void position(long term, long index) {
     transaction.position(term, index);
   }
@@ -337,6 +357,13 @@ public final class SqliteInstall implements InstallTransaction {
           if (policy.isPresent() || MergePolicy.load(side.connection()).isPresent()) {
             side.merging().changePolicy(policy.orElse(MergePolicy.OVERWRITE));
           }
+          side.merging()
+              .changePhase(
+                  Statements.text(
+                          differences.reading(),
+                          "SELECT value FROM main.__marmot_meta WHERE key='" + MergePhase.KEY + "'")
+                      .map(MergePhase::parse)
+                      .orElse(MergePhase.NONE));
         });
     transaction.run("commit the installation", differences::forgetMustInstall);
     transaction.commit();
@@ -349,7 +376,8 @@ public final class SqliteInstall implements InstallTransaction {
     if (attached) {
       attached = false;
       try (snapshot;
-          differences) {
+          differences;
+          pending) {
         for (ScratchRows list : lists) {
           list.close();
         }

@@ -193,11 +193,6 @@ public final class ConflictLog implements AutoCloseable {
         .bind(4, conflict.losingOrigin());
   }
 
-  /** Adds an entry; false if one with its identity has another image. */
-  public boolean addUnlessTaken(RowKey key, Conflict conflict) throws SQLException {
-    return insert(key, conflict, conflict.position()) || hasImage(conflict, conflict.position());
-  }
-
   /** Adds an entry at the nearest earlier position at which none has its identity. */
   public void addBefore(RowKey key, Conflict conflict) throws SQLException {
     long position = conflict.position() - 1;
@@ -228,22 +223,6 @@ public final class ConflictLog implements AutoCloseable {
     if (same.bind(5, Images.bytes(conflict.images())).update() == 0) {
       add(key, conflict);
     }
-  }
-
-  /** The entries after a position that say that a row was displaced, oldest first. */
-  public static List<Conflict> displacements(Connection connection, RowImage row, long after)
-      throws SQLException {
-    List<Conflict> found = new ArrayList<>();
-    try (Query query =
-        new Query(
-            connection,
-            ENTRY + " WHERE position>?1 AND k=?2 AND reason='DISPLACED' ORDER BY position")) {
-      query
-          .bind(1, after)
-          .bind(2, ConflictKeys.of(row))
-          .forEach(it -> found.add(entry(it).conflict()));
-    }
-    return found;
   }
 
   /** See {@link WriterRetention#keepFrom}. Thread-safe. */

@@ -10,7 +10,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Images that wait until a pending local row in their way is ordered. Confined to the thread of its
@@ -31,6 +33,8 @@ public final class ParkedRows implements AutoCloseable {
   private final Query defer;
   private final Query isDeferred;
   private final Query deferred;
+  private final Query oldest;
+  private final Query count;
   private boolean any;
 
   ParkedRows(Connection connection) throws SQLException {
@@ -48,6 +52,10 @@ public final class ParkedRows implements AutoCloseable {
     isDeferred =
         new Query(connection, "SELECT origin<0 FROM main.__marmot_parked WHERE tbl=?1 AND k=?2");
     deferred = new Query(connection, DEFERRED);
+    count = new Query(connection, "SELECT count(*) FROM main.__marmot_parked WHERE origin<0");
+    oldest =
+        new Query(
+            connection, "SELECT ifnull(~max(origin),-1) FROM main.__marmot_parked WHERE origin<0");
   }
 
   /** Reads the images of one table, one after the other, on any connection. */
@@ -57,6 +65,14 @@ public final class ParkedRows implements AutoCloseable {
         new Query(
             connection, "SELECT image FROM main.__marmot_parked WHERE tbl=?1 AND origin>=0")) {
       query.bind(1, Sql.fold(table)).forEach(row -> visitor.accept(Images.of(row.bytes(0))));
+    }
+  }
+
+  /** Visits the hashes of the deferred keys, on any connection. */
+  public static void forEachDeferred(Connection connection, LongConsumer keyHashes)
+      throws SQLException {
+    try (Query query = new Query(connection, DEFERRED)) {
+      query.forEach(row -> keyHashes.accept(Images.of(row.bytes(0)).keyHash()));
     }
   }
 
@@ -109,6 +125,15 @@ public final class ParkedRows implements AutoCloseable {
     return any && Images.bind(isDeferred, key).number(0) != 0;
   }
 
+  public long countDeferred() throws SQLException {
+    return any ? count.number(0) : 0;
+  }
+
+  public OptionalLong oldestDeferred() throws SQLException {
+    long position = any ? oldest.number(-1) : -1;
+    return position < 0 ? OptionalLong.empty() : OptionalLong.of(position);
+  }
+
   /** The deferred keys, as tombstones. */
   public List<RowImage> deferred() throws SQLException {
     List<RowImage> found = new ArrayList<>();
@@ -126,7 +151,8 @@ public final class ParkedRows implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    for (Query query : List.of(one, keys, add, remove, defer, isDeferred, deferred)) {
+    for (Query query :
+        List.of(one, keys, add, remove, defer, isDeferred, deferred, oldest, count)) {
       query.close();
     }
   }

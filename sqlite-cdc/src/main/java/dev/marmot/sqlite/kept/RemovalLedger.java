@@ -23,6 +23,12 @@ public final class RemovalLedger {
   private static final String RAISE =
       "REPLACE INTO removed(tbl,state," + ConflictKeys.IDENTITY + ") ";
 
+  /**
+   * A row can lose several times. Only two reasons leave another row under its key to lose next.
+   */
+  private static final String UNREVIEWED =
+      "SELECT tbl,count(DISTINCT iif(reason IN ('INSERTED_TWICE','ROLLED_BACK'),id,k)) FROM removed WHERE state='REMOVED' GROUP BY tbl";
+
   private final Path file;
   private final long startMillis;
 
@@ -31,7 +37,7 @@ public final class RemovalLedger {
    *
    * @param sinceMillis when the process started that has created it
    * @param identity of the file, to which the ids belong
-   * @param unreviewed by table
+   * @param unreviewed rows, by table
    */
   public record Summary(
       long sinceMillis, long identity, long newestId, Map<String, Long> unreviewed) {
@@ -86,9 +92,7 @@ public final class RemovalLedger {
 
   private static Summary summary(Connection connection) throws SQLException {
     Map<String, Long> tables = new TreeMap<>();
-    try (Query query =
-        new Query(
-            connection, "SELECT tbl,count(*) FROM removed WHERE state='REMOVED' GROUP BY tbl")) {
+    try (Query query = new Query(connection, UNREVIEWED)) {
       query.forEach(row -> tables.put(row.text(0), row.number(1)));
     }
     return new Summary(

@@ -47,7 +47,7 @@ public final class BeforeImages implements AutoCloseable {
    * @param newest row of the change log
    */
   public BeforeImages(StoreOptions options, MergePolicy policy, ReplicaState state, long newest) {
-    this.mirror = new MirrorLink(options, position -> false);
+    this.mirror = new MirrorLink(options);
     this.options = options;
     this.policy = policy;
     this.oneWriter = state.writers().hasOneWriter();
@@ -195,7 +195,7 @@ public final class BeforeImages implements AutoCloseable {
    *
    * @param lost keys whose pending writes it has discarded
    * @param rebased pending keys into whose rows it has merged; a capture may have run meanwhile
-   * @param cancelled keys whose resends or repairs it has cancelled, with their change log rows
+   * @param cancelled keys whose resends it has cancelled, with their change log rows
    * @param renumbered in the order in which it has done so
    * @param invalidates whether it has changed any pending rows or their keys in other ways
    */

@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.patch;
 
+import dev.marmot.sqlite.MergePhase;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
@@ -74,6 +76,13 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
   /** A rule for the table beats one for all tables. */
   public boolean merges(String table) {
     return says(PolicyRule.Kind.MERGE, table) && of(PolicyRule.Kind.OVERWRITE, table).isEmpty();
+  }
+
+  /** Whether a mirror decides: a table merges, and concurrent writes can still be ordered. */
+  public boolean needsMirror(StoreOptions options, boolean oneWriter, MergePhase phase) {
+    return has(PolicyRule.Kind.MERGE)
+        && options.schema().isPresent()
+        && (!oneWriter || phase.outlastsTerm());
   }
 
   /** Whether two inserts with one UNIQUE value never count as one row. */

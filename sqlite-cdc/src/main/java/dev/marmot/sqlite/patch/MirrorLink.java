@@ -12,17 +12,19 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's access to its node's mirror and outbox, which come and go. Their failures never fail
- * replication: the row then counts as not known, and the mirror's keeper finds the {@link #damage}.
- * Thread-safe.
+ * A store's access to its node's mirror and outbox, which come and go. After a failure a row counts
+ * as not known, a decision fails the transaction, and the mirror's keeper finds the {@link
+ * #damage}. Thread-safe.
  */
 public final class MirrorLink {
   private final StoreOptions options;
   private final LongPredicate awaited;
+  private final LongFunction<@Nullable RowImage> logged;
   private final AtomicReference<@Nullable Exception> damage = new AtomicReference<>();
 
   /** Guards the outbox, whose syncs must not delay readers of the mirror. */
@@ -33,10 +35,18 @@ public final class MirrorLink {
   private @Nullable MirrorRows rows;
   private volatile long durableSeq;
 
+  /** For a store without a mirror. */
+  public MirrorLink(StoreOptions options) {
+    this(options, position -> false, key -> null);
+  }
+
   /**
    * @param awaited whether a mirror is about to reach a position; must not block
+   * @param logged the ordered row under a key, as far as it is known without a mirror
    */
-  public MirrorLink(StoreOptions options, LongPredicate awaited) {
+  public MirrorLink(
+      StoreOptions options, LongPredicate awaited, LongFunction<@Nullable RowImage> logged) {
+    this.logged = logged;
     this.options = options;
     this.awaited = awaited;
   }
@@ -94,27 +104,48 @@ public final class MirrorLink {
     return awaited.test(position);
   }
 
-  /** See {@link MirrorRows#find}. The read transaction lasts until {@link #release}. */
+  /** See {@link MirrorRows#beforeImage}. The read transaction lasts until {@link #release}. */
   synchronized @Nullable RowImage find(long table, RowImage key, long position) {
-    return rows == null ? null : find(rows, table, key, position);
+    MirrorRows reader = rows;
+    return reader == null
+        ? withoutMirror(key)
+        : unlessDamaged(() -> reader.beforeImage(table, key, position));
   }
 
-  /** The same with a {@link #reader}. */
+  /** The ordered row at the file's position, as far as the order log tells it; else null. */
+  public @Nullable RowImage withoutMirror(RowImage key) {
+    return logged.apply(key.keyHash());
+  }
+
+  /** See {@link MirrorRows#find}, for a {@link #reader}. */
   public @Nullable RowImage find(MirrorRows reader, long table, RowImage key, long position) {
+    return unlessDamaged(() -> reader.find(table, key, position));
+  }
+
+  private interface Lookup {
+    @Nullable RowImage find() throws SQLException;
+  }
+
+  private @Nullable RowImage unlessDamaged(Lookup lookup) {
     try {
-      return damage.get() == null ? reader.find(table, key, position) : null;
+      return damage.get() == null ? lookup.find() : null;
     } catch (SQLException | RuntimeException e) {
       damaged(e);
       return null;
     }
   }
 
-  /** The read transaction lasts until {@link #release}. */
+  /** The read transaction lasts until {@link #release}. A failure counts as {@link #damage}. */
   public synchronized Decision decision(long position, long number) throws SQLException {
-    if (rows == null || damage.get() != null || !rows.covers(position)) {
-      throw new SQLException("the mirror lacks position " + position, damage.get());
+    try {
+      if (rows == null || damage.get() != null || !rows.covers(position)) {
+        throw new SQLException("the mirror lacks position " + position, damage.get());
+      }
+      return rows.decisions().find(position, number);
+    } catch (SQLException | RuntimeException e) {
+      damaged(e);
+      throw e;
     }
-    return rows.decisions().find(position, number);
   }
 
   synchronized void release() {

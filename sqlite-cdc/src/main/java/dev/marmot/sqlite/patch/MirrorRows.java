@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -41,6 +42,7 @@ public final class MirrorRows implements AutoCloseable {
   private final Query newestPosition;
   private final FormerRowReader former;
   private final HeldRows rejected;
+  private final EstimatedKeys estimated;
 
   private final Map<Long, MirrorTable> tables = new HashMap<>();
   private FileSchema schema = FileSchema.EMPTY;
@@ -69,6 +71,7 @@ public final class MirrorRows implements AutoCloseable {
     schemaVersion = new Query(connection, "PRAGMA main.schema_version");
     newestPosition = new Query(connection, "SELECT position FROM __marmot_state");
     former = new FormerRowReader(connection);
+    estimated = new EstimatedKeys(connection);
     rejected = new HeldRows(connection, options.clock());
   }
 
@@ -100,6 +103,21 @@ public final class MirrorRows implements AutoCloseable {
   Decisions decisions() throws SQLException {
     decisions = decisions == null ? new Decisions(connection) : decisions;
     return decisions;
+  }
+
+  /** As of the mirror's own position. Call after {@link #covers}. */
+  public MergePhase phase() throws SQLException {
+    return StoredPhase.load(connection);
+  }
+
+  /** Gives a copy the history up to its position. Call after {@link #covers}. */
+  public void copyHistory(Connection copy, long position) throws SQLException {
+    RowEvents.copy(connection, copy, position);
+  }
+
+  /** As {@link #find}, but null for an {@linkplain EstimatedKeys estimate}. */
+  @Nullable RowImage beforeImage(long id, RowImage key, long position) throws SQLException {
+    return covers(position) && !estimated.contains(key.keyHash()) ? find(id, key, position) : null;
   }
 
   /** Ends the read transaction. */

@@ -85,11 +85,6 @@ final class PendingVersions {
     return scanned;
   }
 
-  /** Those in memory. */
-  List<KeyHistory> recent() {
-    return keys.recent();
-  }
-
   @Nullable TrackedTable table(LogView view, long number) throws SQLException {
     if (declarations.size() > MOST_DECLARATIONS) {
       declarations.clear();

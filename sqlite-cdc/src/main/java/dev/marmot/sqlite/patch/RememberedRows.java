@@ -191,13 +191,6 @@ public final class RememberedRows {
     return ask(row, history -> history.hasForgottenAfter(maxSeq)).orElse(false);
   }
 
-  /** The key that a pending UPDATE has given a row which is gone from the file. */
-  public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
-    return ask(
-            row, history -> versions.newKey(view, history, (it, seq) -> versions.at(it, seq, base)))
-        .filter(key -> !key.isEmpty());
-  }
-
   /** Whether the newest write of the key is an application's UPDATE. */
   public Optional<Boolean> wasUpdatedLast(RowImage row) throws SQLException {
     return ask(row, history -> history.updatedAt() > 0);
@@ -228,28 +221,10 @@ public final class RememberedRows {
         history -> history.reinsertsAfter(maxSeq) || (!existed && history.insertsAfter(maxSeq)));
   }
 
-  /** Whether those writes are all repairs; empty if the key has no history. */
-  public Optional<Boolean> onlyRepairs(RowImage row, long maxSeq) throws SQLException {
-    return ask(row, history -> history.newest() <= maxSeq || history.onlyRepairsAfter(maxSeq));
-  }
-
-  /** What {@link #at} gives for the pending keys of a table whose histories are in memory. */
-  public Map<Long, RowImage> of(String name, long maxSeq) throws SQLException {
-    long wanted = view.number(name);
-    return images.locked(
-        () -> {
-          Map<Long, RowImage> rows = new HashMap<>();
-          Map<TrackedTable, Long> numbers = new HashMap<>();
-          for (KeyHistory history : versions.recent()) {
-            long number = numbers.computeIfAbsent(history.table(), it -> view.number(it.schema()));
-            TrackedTable table = number == wanted ? versions.table(view, number) : null;
-            if (table != null && history.newest() > maxSeq) {
-              history.declaredAs(table);
-              Optional.ofNullable(versions.at(history, maxSeq, base))
-                  .ifPresent(row -> rows.put(row.keyHash(), row.content()));
-            }
-          }
-          return rows;
-        });
+  /** The key that a pending UPDATE has given a row which is gone from the file. */
+  public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
+    return ask(
+            row, history -> versions.newKey(view, history, (it, seq) -> versions.at(it, seq, base)))
+        .filter(key -> !key.isEmpty());
   }
 }

@@ -75,8 +75,12 @@ public final class RowEdits {
                 : edited;
       }
       if (history != null && edited.edit().kind() != Edit.Kind.NONE) {
-        // The first change of a key goes to a free one, which cannot end as an update.
-        rekeyed |= history.updatedAfter(afterSeq) && (row.tombstone() || isInsert(edited));
+        // The first change of a key goes to a free one, which neither begins with an insert nor
+        // ends as an update.
+        rekeyed |=
+            history.updatedAfter(afterSeq)
+                && (row.tombstone() || isInsert(edited))
+                && (!row.inserted() || history.reinsertsAfter(afterSeq));
         if (row.tombstone() && history.updatedAt() > afterSeq) {
           edited =
               moved(edited, edited.edit().kind(), versions.nextKey(view, history, this::earlier));
@@ -199,7 +203,10 @@ public final class RowEdits {
     return row.edited(Edit.INSERT, over);
   }
 
-  /** A whole row could not yield. An empty patch makes this node check the ordered row again. */
+  /**
+   * For the pending repairs of format 4 or 5. A whole row could not yield. An empty patch makes
+   * this node check the ordered row again.
+   */
   private RowImage repair(RowImage row, KeyHistory history) {
     if (row.edit().isWhole()) {
       Edit nothing = history.table().groups(policy, options).diff(row.values(), row.values());

@@ -1,29 +1,56 @@
 package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
-/** The stored history of a mirror. Confined to the thread of its connection. */
+/**
+ * The stored history of a mirror. A row without a kind holds the inverses of one change set.
+ * Confined to the thread of its connection.
+ */
 public final class RowEvents {
   private static final String SELECT =
       "SELECT id,position,file,kind,before,after FROM __marmot__event ";
 
+  /** The rows after a position; the newest are found without an index. */
+  private static final String AFTER =
+      "id>ifnull((SELECT id FROM __marmot__event WHERE position<=?1 ORDER BY id DESC LIMIT 1),0)";
+
   private final Query add;
+  private final Query clear;
   private final Query ofKey;
-  private final Query newest;
+  private final Query ofTable;
+  private final Query ofKind;
+  private final Query remove;
+  private final Query addInverses;
+  private final Query inverses;
 
   public RowEvents(Connection connection) throws SQLException {
+    clear = new Query(connection, "DELETE FROM __marmot__event");
     add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
     ofKey = new Query(connection, SELECT + "WHERE former_key=?1 OR new_key=?1 ORDER BY id");
-    newest = new Query(connection, SELECT + "WHERE tbl=?1 ORDER BY id DESC");
+    ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
+    ofKind = new Query(connection, SELECT + "WHERE kind=?1 ORDER BY id");
+    remove = new Query(connection, "DELETE FROM __marmot__event WHERE new_key=?1 AND kind=?2");
+    addInverses =
+        new Query(connection, "INSERT INTO __marmot__event(position,file,before) VALUES(?1,?2,?3)");
+    inverses =
+        new Query(
+            connection,
+            "SELECT position,before FROM __marmot__event WHERE "
+                + AFTER
+                + " AND kind IS NULL AND file<>?2 ORDER BY id DESC");
   }
 
   public static void create(Connection connection) throws SQLException {
@@ -31,8 +58,8 @@ public final class RowEvents {
         List.of(
             "TABLE IF NOT EXISTS __marmot__event(id INTEGER PRIMARY KEY, position, file, kind, tbl,"
                 + " former_key, new_key, before, after)",
-            "INDEX IF NOT EXISTS __marmot__event_former ON __marmot__event(former_key)",
-            "INDEX IF NOT EXISTS __marmot__event_new ON __marmot__event(new_key)")) {
+            "INDEX IF NOT EXISTS __marmot__event_former ON __marmot__event(former_key) WHERE former_key NOT NULL",
+            "INDEX IF NOT EXISTS __marmot__event_new ON __marmot__event(new_key) WHERE new_key NOT NULL")) {
       Statements.execute(connection, "CREATE " + object);
     }
   }
@@ -44,6 +71,26 @@ public final class RowEvents {
         ("DELETE FROM __marmot__event WHERE id<ifnull("
                 + "(SELECT id FROM __marmot__event WHERE position>=%d ORDER BY id LIMIT 1),1<<62)")
             .formatted(windowStart));
+  }
+
+  /** Replaces the events of a copy with those of a mirror up to a position. */
+  static void copy(Connection mirror, Connection copy, long position) throws SQLException {
+    Statements.execute(copy, "DELETE FROM __marmot__event");
+    try (Statement select = mirror.createStatement();
+        ResultSet events =
+            select.executeQuery("SELECT * FROM __marmot__event WHERE position<=" + position)) {
+      int columns = events.getMetaData().getColumnCount();
+      try (PreparedStatement insert =
+          copy.prepareStatement(
+              "INSERT INTO __marmot__event VALUES(?" + ",?".repeat(columns - 1) + ")")) {
+        while (events.next()) {
+          for (int i = 1; i <= columns; i++) {
+            insert.setObject(i, events.getObject(i));
+          }
+          insert.executeUpdate();
+        }
+      }
+    }
   }
 
   public void add(Event event) throws SQLException {
@@ -58,16 +105,46 @@ public final class RowEvents {
         .update();
   }
 
+  public void clear() throws SQLException {
+    clear.update();
+  }
+
   public List<Event> ofKey(long keyHash) throws SQLException {
-    List<Event> found = new ArrayList<>();
-    ofKey.bind(1, keyHash).forEach(row -> found.add(read(row)));
-    return found;
+    return read(ofKey.bind(1, keyHash));
   }
 
   public List<Event> ofTable(String table, long after) throws SQLException {
+    return read(ofTable.bind(1, after).bind(2, Sql.fold(table)));
+  }
+
+  public List<Event> ofKind(Event.Kind kind) throws SQLException {
+    return read(ofKind.bind(1, kind.name()));
+  }
+
+  public void remove(Event.Kind kind, long keyHash) throws SQLException {
+    remove.bind(1, keyHash).bind(2, kind.name()).update();
+  }
+
+  public void addInverses(long position, long file, List<RowImage> rows) throws SQLException {
+    addInverses.bind(1, position).bind(2, file).bind(3, ChangeSetCodec.encode(rows)).update();
+  }
+
+  public void forEachInverse(long from, long file, ObjLongConsumer<RowImage> visitor)
+      throws SQLException {
+    inverses
+        .bind(1, from - 1)
+        .bind(2, file)
+        .forEach(
+            row -> {
+              for (RowImage inverse : ChangeSetCodec.decode(row.bytes(1))) {
+                visitor.accept(inverse, row.number(0));
+              }
+            });
+  }
+
+  private static List<Event> read(Query query) throws SQLException {
     List<Event> found = new ArrayList<>();
-    newest.bind(1, Sql.fold(table)).whileTrue(row -> row.number(1) > after && found.add(read(row)));
-    Collections.reverse(found);
+    query.forEach(row -> found.add(read(row)));
     return found;
   }
 

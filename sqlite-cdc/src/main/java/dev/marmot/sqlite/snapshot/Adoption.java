@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.StoredTerm;
@@ -43,12 +44,13 @@ public final class Adoption {
 
   /** Deletes what a node has kept in its file and concerns no other. */
   static final String FORGET_NODE =
-      "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s','%s')"
+      "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s','%s','%s')"
           .formatted(
               VersionPolicy.POLICY,
               KeyPolicy.KEY,
               StoredTerm.KEY,
               MergePolicy.KEY,
+              MergePhase.KEY,
               ClusterSettings.KEY,
               SentRowids.KEY);
 
@@ -163,6 +165,7 @@ public final class Adoption {
         Statement statement = connection.createStatement()) {
       statement.execute("BEGIN IMMEDIATE");
       renew(connection, statement);
+      CarriedHistory.placed(connection);
       statement.execute("COMMIT");
     }
   }

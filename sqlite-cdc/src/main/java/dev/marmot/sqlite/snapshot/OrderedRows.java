@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.snapshot;
 
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
@@ -11,12 +11,12 @@ import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.patch.MirrorRows;
+import dev.marmot.sqlite.patch.StoredPhase;
 import dev.marmot.sqlite.patch.TableFit;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -24,32 +24,52 @@ import org.jspecify.annotations.Nullable;
 final class OrderedRows implements AutoCloseable {
   private final MirrorLink mirror;
   private final long position;
+  private final boolean merges;
   private final FileSchema schema;
   private final @Nullable MirrorRows rows;
   private final Map<Long, TableFit> fits = new HashMap<>();
 
-  /** Call under the lock of the before-images, in the read transaction that is copied. */
-  OrderedRows(BeforeImages images, Connection source) throws SQLException {
+  /**
+   * Call under the lock of the before-images, in the read transaction that is copied.
+   *
+   * @param merges whether a mirror decides at the position, and is to be read
+   */
+  OrderedRows(BeforeImages images, Connection source, boolean merges) throws SQLException {
     mirror = images.mirror();
     position = Bookkeeping.load(source).position();
     schema = SchemaMemory.load(source).map(KnownFile::schema).orElse(FileSchema.EMPTY);
-    rows = images.isActive() ? mirror.reader(position) : null;
+    this.merges = merges;
+    rows = merges ? mirror.reader(position) : null;
+  }
+
+  /** Gives the copy the mirror's history up to its position. */
+  void copyHistory(Connection copy) throws SQLException {
+    MergePhase phase = StoredPhase.load(copy);
+    if (!merges || !phase.isDecided()) {
+      CarriedHistory.keepOwn(copy);
+    } else if (rows != null && rows.phase().decidedSince() == phase.decidedSince()) {
+      rows.copyHistory(copy, position);
+    } else {
+      throw new SqliteReplicationException(
+          "cannot copy the file: no mirror has its history up to position %d; try again"
+              .formatted(position),
+          null);
+    }
   }
 
   /** The row or a tombstone; null if it is not known. */
-  @Nullable RowImage find(TableSchema table, List<SqliteValue> key, long keyHash) {
+  @Nullable RowImage find(TableSchema table, RowImage key) {
     MigratedTable declared = schema.tables().get(table.identity());
     if (rows == null || declared == null) {
       return null;
     }
-    TableShape shape = table.shape();
-    return fits.computeIfAbsent(declared.id(), id -> new TableFit(shape, declared))
-        .apply(
-            mirror.find(
-                rows,
-                declared.id(),
-                new RowImage(shape, key, List.of(), true, false, keyHash),
-                position));
+
+    return fits.computeIfAbsent(declared.id(), id -> new TableFit(key.shape(), declared))
+        .apply(mirror.find(rows, declared.id(), key, position));
+  }
+
+  MirrorLink link() {
+    return mirror;
   }
 
   @Override

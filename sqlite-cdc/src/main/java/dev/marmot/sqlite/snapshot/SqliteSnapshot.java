@@ -1,15 +1,18 @@
 package dev.marmot.sqlite.snapshot;
 
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.db.ImmutableFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.patch.StoredPhase;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Soundness;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -174,6 +177,17 @@ public final class SqliteSnapshot implements Snapshot {
       List<String> found = new ArrayList<>(1);
       query.bind(1, key).forEach(row -> found.add(row.text(0)));
       return found.stream().findFirst();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the snapshot " + path, e);
+    }
+  }
+
+  /** Empty unless a mirror decides at its position. */
+  public Optional<MergePhase> mirrorPhase(StoreOptions options) {
+    try (Connection connection = connect()) {
+      return StoredPhase.needsMirror(connection, options)
+          ? Optional.of(StoredPhase.load(connection))
+          : Optional.empty();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("read the snapshot " + path, e);
     }

@@ -5,7 +5,6 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.WalSync;
-import dev.marmot.sqlite.kept.HeldRows;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,20 +22,10 @@ final class StagedCopy implements StagedReplica {
   private final StagedStore store;
   private final long[] leftOut;
   private final long[] resent;
-  private final boolean expectsRepairs;
+
   private boolean open = true;
 
-  /**
-   * @param expectsRepairs false if the donor waits for a repair itself, which may never come
-   */
-  StagedCopy(
-      Path file,
-      Connection connection,
-      StagedStore store,
-      long[] leftOut,
-      long[] resent,
-      boolean expectsRepairs) {
-    this.expectsRepairs = expectsRepairs;
+  StagedCopy(Path file, Connection connection, StagedStore store, long[] leftOut, long[] resent) {
     this.resent = resent;
     this.file = file;
     this.connection = connection;
@@ -62,15 +51,6 @@ final class StagedCopy implements StagedReplica {
   @Override
   public long[] resent() {
     return resent.clone();
-  }
-
-  @Override
-  public boolean awaitsRepair() {
-    try {
-      return expectsRepairs && HeldRows.anyContested(connection);
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the copy " + file, e);
-    }
   }
 
   @Override
@@ -123,6 +103,7 @@ final class StagedCopy implements StagedReplica {
           "INSERT INTO main.__marmot_meta VALUES('%s','%d')"
               .formatted(SqliteSnapshot.FORMAT_KEY, SqliteSnapshot.FORMAT));
       statement.execute("COMMIT");
+      CarriedHistory.seal(connection);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.snapshot;
 
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaState;
@@ -29,6 +30,7 @@ import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.patch.BeforeImages;
+import dev.marmot.sqlite.patch.StoredPhase;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.table.RowReader;
@@ -98,17 +100,16 @@ public final class Staging {
    * Makes the copy.
    *
    * @param seqFloor newest change log row of the live file that was ever used
-   * @param withLargeRows whether rows that are too large to be sent stay in it, still pending
    * @param sendsDocuments whether the live file sends its changed documents
    */
   public StagedReplica stage(
-      LongSupplier seqFloor, BeforeImages images, boolean withLargeRows, boolean sendsDocuments)
+      LongSupplier seqFloor, BeforeImages images, CopyKind kind, boolean sendsDocuments)
       throws SQLException, IOException {
     Files.createDirectories(directory);
     Path file = directory.resolve(prefix + UUID.randomUUID() + SUFFIX);
     boolean done = false;
     try {
-      Copy made = copy(file, seqFloor, images);
+      Copy made = copy(file, seqFloor, images, kind);
       Connection copy = made.connection();
       try (OrderedRows ordered = made.ordered()) {
         DatabaseSchema schema = options.schemaReader().read(copy);
@@ -117,7 +118,7 @@ public final class Staging {
         } else {
           StagedDocuments.inherit(copy, schema);
         }
-        StagedReplica staged = prepared(copy, file, withLargeRows, ordered);
+        StagedReplica staged = prepared(copy, file, kind, ordered);
         done = true;
         return staged;
       } finally {
@@ -172,7 +173,7 @@ public final class Staging {
   private record Copy(Connection connection, OrderedRows ordered) {}
 
   /** Rows of a table without hooks are in no change log: then the hooks are completed first. */
-  private Copy copy(Path file, LongSupplier seqFloor, BeforeImages images)
+  private Copy copy(Path file, LongSupplier seqFloor, BeforeImages images, CopyKind kind)
       throws SQLException, IOException {
     SchemaReader reader = options.schemaReader();
     Hooks hooks = new Hooks(reader, () -> {}, options.gaps());
@@ -182,8 +183,11 @@ public final class Staging {
         OrderedRows ordered =
             images.locked(
                 () -> {
-                  beginOrdered(source);
-                  return new OrderedRows(images, source);
+                  beginOrdered(source, kind);
+                  return new OrderedRows(
+                      images,
+                      source,
+                      !kind.becomesMirror() && StoredPhase.needsMirror(source, options));
                 });
         Connection copy = null;
         try {
@@ -211,6 +215,7 @@ public final class Staging {
     boolean usable = false;
     try {
       StandbyTrigger.set(copy, Optional.empty(), List.of());
+      CarriedHistory.create(copy);
       // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
       Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
       usable = hooks.current(copy, reader.read(copy));
@@ -223,12 +228,17 @@ public final class Staging {
   }
 
   /** Begins to read a file whose schema is that of the order log. */
-  private void beginOrdered(Connection source) throws SQLException {
+  private void beginOrdered(Connection source, CopyKind kind) throws SQLException {
     Statements.execute(source, "BEGIN");
     Header header = Header.read(source);
     Optional<KnownFile> known =
         options.schema().isPresent() ? SchemaMemory.load(source) : Optional.empty();
-    if (known.filter(it -> !it.header().equals(header) || !it.pending().isEmpty()).isPresent()) {
+    if (known
+        .filter(
+            it ->
+                !it.header().equals(header)
+                    || (!it.pending().isEmpty() && kind.use() != CopyKind.Use.SEED))
+        .isPresent()) {
       throw new SqliteReplicationException(
           "cannot copy the file: a schema change is not yet replicated; try again", null);
     }
@@ -257,8 +267,8 @@ public final class Staging {
     return connection;
   }
 
-  private StagedReplica prepared(
-      Connection copy, Path file, boolean withLargeRows, OrderedRows ordered) throws SQLException {
+  private StagedReplica prepared(Connection copy, Path file, CopyKind kind, OrderedRows ordered)
+      throws SQLException {
     ReplicaState state = Bookkeeping.load(copy);
     Hooks hooks = new Hooks(options.schemaReader(), () -> {}, options.gaps());
     BookkeepingMemory memory = BookkeepingMemory.load(copy, options.clock());
@@ -268,9 +278,24 @@ public final class Staging {
       side.begin(state, true);
       statement.execute("DELETE FROM main.__marmot_held_back");
       LongStream.Builder resent = LongStream.builder();
-      long[] leftOut = removePending(side, withLargeRows, resent, ordered);
+      long[] leftOut;
+      if (kind.becomesMirror()) {
+        try (OwnRows own = new OwnRows(kind, side, state, options, ordered.link())) {
+          leftOut = removePending(side, false, resent, own::find);
+        }
+      } else {
+        leftOut =
+            removePending(
+                side,
+                kind.use() == CopyKind.Use.BACKUP,
+                resent,
+                (table, key) -> ordered.find(table.schema(), key));
+      }
+      ordered.copyHistory(copy);
+      removeDeferred(side);
       storeParked(side);
       storeHidden(side);
+      requireNoContest(side, kind);
       statement.execute("DELETE FROM main.__marmot_parked");
       statement.execute("DELETE FROM main.__marmot_hidden");
       statement.execute("DELETE FROM main.__marmot_skipped");
@@ -284,9 +309,13 @@ public final class Staging {
           copy,
           new StagedStore(copy, side, hooks, options, state),
           leftOut,
-          resent.build().toArray(),
-          !HeldRows.anyContested(copy));
+          resent.build().toArray());
     }
+  }
+
+  /** Finds the ordered row or tombstone under a pending key; null if it is not known. */
+  private interface Lookup {
+    @Nullable RowImage find(TableWriter table, RowImage key) throws SQLException;
   }
 
   /**
@@ -294,8 +323,10 @@ public final class Staging {
    * is under it may be known: then nothing is missing.
    */
   private long[] removePending(
-      WriteSide side, boolean butLargeRows, LongConsumer resent, OrderedRows ordered)
+      WriteSide side, boolean butLargeRows, LongConsumer resent, Lookup ordered)
       throws SQLException {
+    // No constraint concerns a document, so a mirror decides alike without one.
+    boolean needsDocuments = !StoredPhase.needsMirror(side.connection(), options);
     LongStream.Builder hashes = LongStream.builder();
     side.pending()
         .forEach(
@@ -312,12 +343,22 @@ public final class Staging {
                   holdBack(side, rowKey, new HeldBack.Entry(id, canonical, seq, tooLarge));
                   return;
                 }
+                if (!known) {
+                  RowImage gone =
+                      new RowImage(
+                          table.schema().shape(),
+                          key,
+                          List.of(),
+                          true,
+                          false,
+                          table.keys().keyHash(canonical));
+                  RowImage under = ordered.find(table, gone);
+                  if (under != null || needsDocuments || table.documents().isEmpty()) {
+                    keepOrdered(side, rowKey, gone.keyHash(), under);
+                  }
+                }
                 side.triggers().suspend(table.schema());
                 table.delete(key);
-                if (!known) {
-                  long hash = table.keys().keyHash(canonical);
-                  keepOrdered(side, rowKey, hash, ordered.find(table.schema(), key, hash));
-                }
                 if (tooLarge == 0 || !known) {
                   hashes.add(table.keys().keyHash(canonical));
                 }
@@ -353,6 +394,33 @@ public final class Staging {
     side.kept().hidden().remove(key);
   }
 
+  /** Under a deferred key the table has an older row than the shadowed one, pending or not. */
+  private static void removeDeferred(WriteSide side) throws SQLException {
+    for (RowImage key : side.kept().parked().deferred()) {
+      TableWriter table = side.tables().named(key.table());
+      if (table != null) {
+        side.triggers().suspend(table.schema());
+        table.delete(key.key());
+      }
+    }
+  }
+
+  /**
+   * Under the rules of format 5, two ordered rows can have one UNIQUE value. A file does not know
+   * which of them the mirrors have rejected, and their settlement depends on that.
+   */
+  private void requireNoContest(WriteSide side, CopyKind kind) throws SQLException {
+    Connection copy = side.connection();
+    if (kind.use() == CopyKind.Use.SNAPSHOT
+        && StoredPhase.needsMirror(copy, options)
+        && !StoredPhase.load(copy).isDecided()
+        && HeldRows.anyContested(copy)) {
+      throw new SqliteReplicationException(
+          "cannot copy the file: a UNIQUE conflict is not settled yet; try again, or upgrade all nodes",
+          null);
+    }
+  }
+
   /** What kept a row parked was pending, so it fits now. */
   private static void storeParked(WriteSide side) throws SQLException {
     for (RowKey key : side.kept().parked().keys()) {
@@ -381,7 +449,8 @@ public final class Staging {
       if (!(table.write(image, null) instanceof WriteResult.Refused refused)) {
         return;
       }
-      reason = refused.reason();
+      reason =
+          refused.reason().contains("UNIQUE constraint failed") ? Held.CONTESTED : refused.reason();
     }
     side.kept().held().add(image, origin, reason);
   }

@@ -1,7 +1,9 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.Outlook.OpenTransactions;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /** The outlook of whichever file the store works on. Confined to the applier thread. */
@@ -18,6 +20,11 @@ record CurrentOutlook(CurrentFile file) implements Outlook {
   @Override
   public boolean keepsAside() {
     return outlook().keepsAside();
+  }
+
+  @Override
+  public Optional<MergePhase> mirrorPhase() {
+    return outlook().mirrorPhase();
   }
 
   @Override

@@ -294,11 +294,6 @@ public final class KeptView {
     status().walk("read the rejected rows", c -> HeldRows.forEach(c, after, goOn));
   }
 
-  /** Whether a row is kept out by a UNIQUE value that only another node can give back. */
-  public boolean awaitsRepair() {
-    return status().read("read the rejected rows", HeldRows::anyContested);
-  }
-
   /** The rows of this file that are too large to be sent, largest first, at most some hundreds. */
   public List<HeldBackRow> notSent() {
     return file.sides().capture().heldBack() == 0 ? List.of() : status().heldBack();

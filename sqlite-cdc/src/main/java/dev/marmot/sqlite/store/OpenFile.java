@@ -7,6 +7,7 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.Staging;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
         real, staging, new WalSync(wal(real)), StoreSides.open(file, options, first));
   }
 
-  StagedReplica stage(boolean withLargeRows) {
+  StagedReplica stage(CopyKind kind) {
     sides.awaitSchema();
     LongSupplier seqFloor =
         () -> Math.max(sides.capture().seqFloor(), sides.memory().state().newestOwnSeq());
@@ -40,10 +41,7 @@ record OpenFile(Path path, Staging staging, WalSync walSync, StoreSides sides) {
             "copy the file",
             () ->
                 staging.stage(
-                    seqFloor,
-                    sides.beforeImages(),
-                    withLargeRows,
-                    sides.capture().sendsDocuments()));
+                    seqFloor, sides.beforeImages(), kind, sides.capture().sendsDocuments()));
   }
 
   Reading openRead(TablePatterns excluded) {

@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.MergePhase;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.ColumnTies;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -17,8 +19,10 @@ import java.util.Optional;
 /** The merge policy of a store, and its before-images. Thread-safe. */
 public final class PolicyView {
   private final CurrentFile file;
+  private final StoreOptions options;
 
-  PolicyView(CurrentFile file) {
+  PolicyView(CurrentFile file, StoreOptions options) {
+    this.options = options;
     this.file = file;
   }
 
@@ -87,6 +91,17 @@ public final class PolicyView {
   /** Whether any table merges, and several nodes write; false until rows are about to be sent. */
   public boolean merges() {
     return file.sides().beforeImages().isActive();
+  }
+
+  /** As of the file's position. */
+  public MergePhase phase() {
+    return file.sides().memory().phase();
+  }
+
+  /** Whether the file can apply no rows without a mirror. */
+  public boolean needsMirror() {
+    return present()
+        .needsMirror(options, file.sides().memory().state().writers().hasOneWriter(), phase());
   }
 
   /** Takes the before-images from there. Call before anything is captured. */

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.kept.RemovalLedger.Summary;
 import dev.marmot.sqlite.kept.RemovedRow;
 import dev.marmot.sqlite.kept.RemovedRow.State;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -129,6 +130,9 @@ public final class RemovalReview {
       return State.REVIEWED;
     }
     RowImage row = entry.losing();
+    if (entry.reason() == Conflict.Reason.DISPLACED && isBack(in, schema, row)) {
+      return State.KEPT;
+    }
     // Today's table tells nothing about an old entry: the application may have deleted its row.
     return row.edit().former().isEmpty()
             && (REMOVING.contains(head.reason())
@@ -137,6 +141,20 @@ public final class RemovalReview {
                     && LosingRows.isMissing(in, schema, row)))
         ? State.REMOVED
         : State.KEPT;
+  }
+
+  /** Without key blocks, SQLite may have given the rowid of a removed row to a new one. */
+  private static boolean isBack(Connection in, DatabaseSchema schema, RowImage row)
+      throws SQLException {
+    return schema
+            .table(row.table())
+            .filter(
+                it ->
+                    it.keyKind() == TableSchema.KeyKind.DECLARED
+                        || it.keyKind() == TableSchema.KeyKind.WITHOUT_ROWID
+                        || it.numbering() == TableSchema.Numbering.BLOCKS)
+            .isPresent()
+        && !LosingRows.isMissing(in, schema, row);
   }
 
   /** An operator has written the rows of these entries back. */

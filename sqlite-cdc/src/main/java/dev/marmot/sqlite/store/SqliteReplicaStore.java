@@ -32,6 +32,7 @@ import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
+import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.table.Declarations;
 import dev.marmot.sqlite.watch.FileStamp;
@@ -138,12 +139,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public StagedReplica stage() {
-    return file.get().stage(false);
+    return file.get().stage(CopyKind.SNAPSHOT);
   }
 
   @Override
   public StagedReplica stageWithLargeRows() {
-    return file.get().stage(true);
+    return file.get().stage(CopyKind.BACKUP);
   }
 
   @Override
@@ -351,7 +352,12 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   /** The merge policy, and what merging costs. */
   public PolicyView policy() {
-    return new PolicyView(file);
+    return new PolicyView(file, options);
+  }
+
+  /** For a node that needs a mirror and has none. */
+  public MirrorSource mirrorSource() {
+    return new MirrorSource(file, schema());
   }
 
   /** Conflict log, held rows, rows that are not sent. */

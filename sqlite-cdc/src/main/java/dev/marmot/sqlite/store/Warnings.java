@@ -53,13 +53,17 @@ final class Warnings {
 
   /** A write has lost a conflict, and the row's former values were refused, too. */
   private static String notUndone(Conflict entry) {
-    return "table %s: a write that lost a conflict at position %d could not be undone, so %s; see `marmot conflicts`; a restart clears this warning"
+    return "table %s: a write that lost a conflict at position %d could not be undone, so %s; a restart clears this warning"
         .formatted(
             entry.losing().table(),
             entry.position(),
-            entry.reason() == Conflict.Reason.ORPHANED || entry.reason() == Conflict.Reason.UNDONE
-                ? "its row has lost its parent"
-                : "its row was moved to the conflict log");
+            switch (entry.reason()) {
+              case ORPHANED ->
+                  "its row has lost its parent, or keeps one that was deleted; see `marmot conflicts`";
+              case UNDONE ->
+                  "its row violates a constraint; see `marmot held`, and run PRAGMA integrity_check";
+              default -> "its row was moved to the conflict log; see `marmot conflicts`";
+            });
   }
 
   /** Changes by table whose key holds a NULL. */

@@ -238,7 +238,9 @@ final class ConflictRetentionTest {
   }
 
   @Test
-  void removedRows_areWarnedOfThroughArchivingAndRestarts_untilTheyAreReviewed() {
+  void removedRows_areWarnedOfThroughArchivingAndRestarts_untilTheyAreReviewed()
+      throws SQLException {
+    run("DELETE FROM t");
     log(Reason.DISPLACED, 11);
     log(Reason.INSERTED_TWICE, 12);
     log(Reason.ROLLED_BACK, 13);
@@ -254,6 +256,9 @@ final class ConflictRetentionTest {
     assertThat(store.kept().removedRows().dismiss("T")).isEqualTo(2);
     restart();
     assertThat(removed()).isEmpty();
+    log(Reason.DISPLACED, 2);
+    assertThat(removed()).as("a row that is back").isEmpty();
+    run("DELETE FROM t");
     log(Reason.DISPLACED, 1);
     assertThat(removed()).as("a late entry of an early position").contains("(1 in t)");
   }
@@ -266,13 +271,17 @@ final class ConflictRetentionTest {
     restart();
     assertThat(removed()).isEmpty();
     log(Reason.ORPHANED, 2);
-    log(Reason.DROPPED, 3);
+    log(Reason.ORPHANED, 3);
     restart();
-    assertThat(removed()).contains("(2 in t)");
+    assertThat(removed()).as("one row that has lost twice").contains("(1 in t)");
+    assertThat(store.kept().removedRows().dismiss("")).isEqualTo(1);
+    log(Reason.DROPPED, 4);
+    assertThat(removed()).contains("(1 in t)");
   }
 
   @Test
-  void review_outlastsAnOlderReportOfAnotherNode() {
+  void review_outlastsAnOlderReportOfAnotherNode() throws SQLException {
+    run("DELETE FROM t");
     log(Reason.DISPLACED, 1);
     trim();
     RemovalReview rows = store.kept().removedRows();
@@ -286,7 +295,8 @@ final class ConflictRetentionTest {
   }
 
   @Test
-  void damagedListOfRemovedRows_isReported_andMadeAgainOnceItIsDeleted() throws IOException {
+  void damagedListOfRemovedRows_isReported_andMadeAgainOnceItIsDeleted() throws Exception {
+    run("DELETE FROM t");
     log(Reason.DISPLACED, 1);
     Path ledger = Files.writeString(directory.resolve("removed-rows.db"), "damaged".repeat(100));
     assertThat(removed()).contains("cannot keep the list");

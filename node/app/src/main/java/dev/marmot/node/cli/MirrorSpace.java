@@ -8,7 +8,6 @@ final class MirrorSpace {
   private MirrorSpace() {}
 
   static String line(Path database) {
-    return "Disk: where all nodes write, each keeps a mirror of the database in its Raft directory, and needs %,d MiB free there to make it."
-        .formatted((MirrorFiles.neededBytes(database) >> 20) + 1);
+    return "Disk: " + MirrorFiles.notice(database);
   }
 }

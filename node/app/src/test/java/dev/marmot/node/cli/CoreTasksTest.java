@@ -240,6 +240,7 @@ class CoreTasksTest {
         .contains("node 2 makes its mirror again: it has other rows than the file in table tags");
 
     await().atMost(SOON).until(() -> !Files.exists(mirror));
+    Objects.requireNonNull(nodes.get(2)).control().awaitReady(SOON);
     String report = on(1, "verify --json");
     assertThat(report.split("\"mirrorCompared\" : true", -1)).hasSize(4);
     assertThat(report).doesNotContain("other rows");

@@ -27,6 +27,9 @@ public final class ClusterFormat {
    */
   public static final int PREDECESSOR = 5;
 
+  /** The first format in which the mirror decides constraints. */
+  public static final int DECIDING = 6;
+
   /** The format of the one release that shares this transport and reports no format. */
   private static final int UNREPORTED = 2;
 
@@ -56,6 +59,11 @@ public final class ClusterFormat {
 
   public int current() {
     return current;
+  }
+
+  /** Whether the mirror decides constraints: from format 6 on, no node repairs them. */
+  public boolean decides() {
+    return current >= DECIDING;
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.marmot.node.mirror;
 
+import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -45,24 +46,51 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
     return bytes + Math.min(bytes, MAX_RESERVE_BYTES);
   }
 
+  /** Tells an operator what the mirror of a database needs. */
+  public static String notice(Path database) {
+    return ("where all nodes write and tables merge, each keeps a mirror of the database in its Raft directory, and needs %,d MiB free there to make it."
+            + " A node without its mirror applies no changes. To run without one, set `marmot policy add overwrite '*'` before the applications write, or use one primary.")
+        .formatted((neededBytes(database) >> 20) + 1);
+  }
+
   /** A write-ahead log can be far larger than its database, and then repeats its pages. */
   private static long bytes(Path file) {
     return Math.max(file.toFile().length(), Path.of(file + "-wal").toFile().length());
   }
 
-  /** Why there is no room for a copy of a file; empty if there is. */
-  Optional<String> shortage(Path copied) {
-    long needed = neededBytes(copied);
+  /**
+   * Why there is no room for a mirror; empty if there is.
+   *
+   * @param fromSnapshot whether it is to be copied from a snapshot, which needs room as well
+   */
+  Optional<String> shortage(boolean fromSnapshot) {
+    long needed = fromSnapshot ? 2 * bytes(database) : neededBytes(database);
     return freeBytes.getAsLong() >= needed
         ? Optional.empty()
         : Optional.of(
-            "it needs %d MiB of free space in %s; free that space"
+            "its mirror needs %d MiB of free space in %s; free that space"
                 .formatted((needed >> 20) + 1, directory));
   }
 
-  /** Whether the disk is nearly full, and deleting this mirror would help. */
-  boolean isCrowdedBy(Path mirror) {
-    return freeBytes.getAsLong() < Math.min(LOW_BYTES, bytes(mirror) / 2);
+  /** Whether a snapshot can be copied. A mirror that the file needs may use up the reserve. */
+  boolean hasRoomFor(Path snapshot, boolean needed) {
+    return freeBytes.getAsLong() >= (needed ? bytes(snapshot) : neededBytes(snapshot));
+  }
+
+  /**
+   * Makes the first mirror of a new cluster's file, in which the application may have written
+   * since.
+   *
+   * @param content what the file held before its first write was logged
+   */
+  public void makeFirst(SqliteReplicaStore store, InitialContent content) throws IOException {
+    if (store.policy().needsMirror() && shortage(false).isEmpty()) {
+      Optional<Path> copy = store.mirrorSource().first(content);
+      if (copy.isPresent()) {
+        store.sync();
+        var unused = promote(copy.get());
+      }
+    }
   }
 
   Path outbox() {

@@ -1,17 +1,21 @@
 package dev.marmot.node.mirror;
 
+import dev.marmot.node.mirror.OpenMirror.Standing;
+import dev.marmot.node.replication.apply.LoggedBeforeImages;
 import dev.marmot.node.replication.apply.MirrorApplier;
 import dev.marmot.node.replication.apply.MirrorGate;
-import dev.marmot.node.replication.apply.PartUnavailableException;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChecksumMismatchException;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
-import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.feed.Seed;
 import dev.marmot.sqlite.feed.SpoolSpan;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -21,38 +25,54 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the mirror, has it follow the order log, and makes it again when it cannot
- * (docs/internals/merging.md#the-mirror). A failure of the mirror never stops replication.
- * Thread-safe.
+ * Supplies the mirror and has it follow the order log (docs/internals/merging.md#the-mirror). Where
+ * tables merge, the file <em>needs</em> it; otherwise only the feed and rollbacks read it, and its
+ * failure never stops replication. Thread-safe.
  *
- * <p>Invariant: while tables merge, the application's file commits no position that the mirror has
- * not durably reached, and the mirror can be read at the file's durable position.
+ * <p>Invariant: while the file needs a mirror, it commits no row that the mirror has not durably
+ * applied, and that mirror has no unknown row. Without a usable mirror there is a {@link Lack}.
  */
 public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MirrorKeeper.class);
-  private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(10);
   private static final long MIN_SPOOL_BYTES = 16 << 20;
 
-  /** The Raft logs keep what the mirror needs, but no longer than this. */
+  /** For a mirror that the file does not need, the Raft logs keep entries no longer than this. */
   private static final Duration MAX_LAG = Duration.ofHours(1);
+
+  private static final String SEEDED =
+      "its mirror was seeded, and the order log has yet to accept it";
+  private static final String AHEAD =
+      "the former version has left its mirror ahead of its file, which catches up by a snapshot";
+
+  /** Captures wait for such a mirror. */
+  private static final Lack COMING =
+      new Lack("its mirror is being made", false, OptionalLong.empty(), 0);
 
   private final SqliteReplicaStore store;
   private final OrderedLogs logs;
   private final ChunkIndex chunks;
   private final MirrorFiles files;
   private final MirrorUses uses;
-  private final ProtocolRules rules;
+  private final Function<Mirror, MirrorApplier> appliers;
   private final MirrorLink link;
+  private final LoggedBeforeImages logged;
+  private final RetryPause pause;
   private final MirrorView view = new MirrorView();
 
   /** Fair, so that the applier gets its turn between two steps of the mirror's thread. */
@@ -60,48 +80,39 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   private volatile @Nullable Following following;
 
-  /** Why there is no mirror; null while there is one, or one is about to be made. */
-  private volatile @Nullable String failure;
+  /** Null while there is a mirror that applies. One that does not still has its before-images. */
+  private volatile @Nullable Lack lack = COMING;
 
   /** The newest position that the applier has asked for. */
   private volatile long requested = -1;
 
+  /** Whether a copy of the file has lacked rows or history. Applying no rows, it gains neither. */
+  private volatile boolean fileIsInexact;
+
   private boolean closed;
-  private Instant retryAt = Instant.MIN;
-  private Duration retryPause = Duration.ZERO;
 
-  /** An open mirror. Only its volatile fields may be read without the lock. */
+  /** An open mirror, and how far it is trimmed and published. */
   private final class Following {
-    private final Path file;
-    private Mirror mirror;
-    private MirrorApplier applier;
+    private final OpenMirror open;
 
-    /** The change sets up to this change log row should supply the rows that it lacks. */
+    /**
+     * The change sets up to this change log row should supply the rows that it lacks or estimates.
+     */
     private final long pendingUpTo = store.state().newestOwnSeq() + store.pendingChanges();
 
-    private volatile long position;
-    private volatile int unknownRows;
-    private volatile OptionalLong unrepairedSince = OptionalLong.empty();
-
-    /** Null until it has all rows. */
+    /** Null unless it is exact. */
     private @Nullable SpoolSpan span;
 
-    private long forgotten = -1;
+    private volatile long forgotten = -1;
     private long goal = -1;
     private Instant goalSince = now();
 
-    Following(Path file, Mirror mirror) {
-      this.file = file;
-      this.mirror = mirror;
-      this.applier = new MirrorApplier(logs, chunks, mirror, rules);
+    Following(OpenMirror open) {
+      this.open = open;
     }
 
-    /** Forgets what a transaction has left in memory that was rolled back. */
-    void reload() {
-      mirror.close();
-      mirror = Mirror.open(file, store.options());
-      applier = new MirrorApplier(logs, chunks, mirror, rules);
-      span = null;
+    long position() {
+      return open.position();
     }
   }
 
@@ -116,13 +127,17 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       MirrorFiles files,
       MirrorUses uses,
       ProtocolRules rules) {
-    this.rules = rules;
     this.store = store;
     this.logs = logs;
     this.chunks = chunks;
     this.files = files;
     this.uses = uses;
-    this.link = new MirrorLink(store.options(), this::isAwaitedAt);
+    this.appliers = mirror -> new MirrorApplier(logs, chunks, mirror, rules);
+    this.pause = new RetryPause(store.options().steadyClock());
+    this.logged = new LoggedBeforeImages(logs, chunks, rules, store::state);
+    this.link =
+        new MirrorLink(
+            store.options(), this::isAwaitedAt, key -> isLost() ? logged.find(key) : null);
     if (store.options().schema().isPresent()) {
       store.policy().use(link);
       attempt(this::reopen);
@@ -138,13 +153,35 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     return store.options().steadyClock().instant();
   }
 
-  private boolean merges() {
-    return store.policy().merges() && store.options().schema().isPresent();
+  private boolean isNeeded() {
+    return store.policy().needsMirror();
+  }
+
+  /** Whether the file stands still, and has found that it lacks rows. */
+  private boolean isLost() {
+    return fileIsInexact && isNeeded();
   }
 
   private boolean isAwaitedAt(long position) {
-    Following open = following;
-    return open == null ? failure == null : open.position < position;
+    Lack why = lack;
+    return why == null ? !hasReached(position) : why.equals(COMING);
+  }
+
+  private boolean hasReached(long position) {
+    Following now = following;
+    return now != null && now.position() >= position;
+  }
+
+  @Override
+  public Optional<Lack> lack() {
+    return Optional.ofNullable(lack).filter(any -> isNeeded());
+  }
+
+  @Override
+  public Optional<String> refusal() {
+    Following now = following;
+    boolean seeded = now != null && now.open.isSeededAt(filePosition()) && isNeeded();
+    return lack().map(Lack::why).or(() -> Optional.of(SEEDED).filter(any -> seeded));
   }
 
   /** Completes or takes back the replacement by a snapshot, and opens the mirror. */
@@ -153,90 +190,124 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     if (next.isPresent()
         && SqliteSnapshot.openUnchanged(next.get()).state().position()
             <= store.state().position()) {
-      store.sync(); // a power loss must not take the file back to the former mirror
       replaceWith(next.get());
     }
     Optional<Path> current = files.current().filter(uses::accepts);
     files.deleteAllBut(current.isPresent() ? List.of(current.get(), files.outbox()) : List.of());
     if (current.isPresent() && following == null) {
       open(current.get());
+      lack = null;
     }
   }
 
   private void replaceWith(Path file) throws IOException {
-    failure = null;
+    store.sync(); // a power loss must not take the file back to before this mirror
+    lack = COMING;
     // A capture that has found the present mirror must be able to finish with it.
     store.policy().betweenCaptures(() -> closeMirror("its mirror is being rebuilt"));
     open(files.promote(file));
+    lack = null;
   }
 
   private void open(Path file) throws IOException {
-    Mirror mirror = Mirror.open(file, store.options());
+    Following opened = new Following(new OpenMirror(file, store.options(), appliers));
     try {
-      mirror.sync();
-      if (mirror.unknownRows() > 0) {
-        mirror.feed(false);
-        view.hide("its mirror lacks rows that this node has yet to send; see marmot held");
+      opened.open.mirror().sync();
+      if (!opened.open.standing().isExact()) {
+        withholdFeed(opened);
       }
-      Following opened = new Following(file, mirror);
       link.attach(file, files.outbox());
       publish(opened);
       following = opened;
+      fileIsInexact = false;
     } finally {
       if (following == null) {
-        mirror.close();
+        opened.open.close();
       }
     }
   }
 
-  private void publish(Following open) {
-    ReplicaState state = open.mirror.replica().state();
-    chunks.keepFor(state);
-    open.unknownRows = open.mirror.unknownRows();
-    open.position = state.position();
-    if (open.span == null && open.unknownRows == 0) {
-      open.mirror.feed(uses.spool().isPresent());
-      open.span = trimSpool(open, Long.MAX_VALUE);
+  private void withholdFeed(Following now) {
+    now.open.feed(false);
+    now.span = null;
+    view.hide(
+        now.open.standing().seeded()
+            ? SEEDED
+            : "its mirror lacks rows that this node has yet to send; see marmot held");
+  }
+
+  private void publish(Following now) throws IOException {
+    Standing standing = now.open.standing();
+    if (standing.unknownRows() > 0
+        && (standing.phase().isPresent() || (isNeeded() && now.position() >= filePosition()))) {
+      throw new IOException("it lacks %d rows, and tables merge".formatted(standing.unknownRows()));
     }
-    open.unrepairedSince =
-        open.mirror.unrepaired().map(UnrepairedRows::since).orElse(OptionalLong.empty());
-    SpoolSpan span = open.span;
-    if (span != null && state.position() >= 0) {
-      long published = open.unrepairedSince.orElse(state.position() + 1) - 1;
-      view.show(open.file, new SpoolSpan(span.oldest(), published, span.bytes()));
+    chunks.keepFor(standing.state());
+    if (now.span == null && standing.isExact()) {
+      now.open.feed(uses.spool().isPresent());
+      now.span = trimSpool(now, Long.MAX_VALUE);
+    }
+    SpoolSpan span = now.span;
+    if (span != null && now.position() >= 0) {
+      view.show(now.open.file(), new SpoolSpan(span.oldest(), now.position(), span.bytes()));
     }
   }
 
-  private SpoolSpan trimSpool(Following open, long room) {
+  private long filePosition() {
+    return store.state().position();
+  }
+
+  private SpoolSpan trimSpool(Following now, long room) {
     return uses.spool()
-        .map(limits -> open.mirror.trim(Math.min(room, limits.bytes()), limits.age()))
-        .orElse(new SpoolSpan(open.position, open.position, 0));
+        .map(limits -> now.open.mirror().trim(Math.min(room, limits.bytes()), limits.age()))
+        .orElse(new SpoolSpan(now.position(), now.position(), 0));
   }
 
   @Override
   public void prepare() {
-    if (merges() && needsMaking()) {
-      if (following == null && failure == null) {
-        // Otherwise a VACUUM postpones the mirror until a former standby accepts writes.
-        store.captureSchemaChange();
-      }
-      attempt(this::checkDamage);
-      attempt(this::make);
+    Following now = following;
+    if (now != null && isOutOfStep(now)) {
+      attempt(() -> align(now));
     }
+    if ((lack == null && link.damage().isEmpty()) || !isNeeded()) {
+      return;
+    }
+    if (COMING.equals(lack)) {
+      store.captureSchemaChange(); // a VACUUM would otherwise pass for a pending migration
+    }
+    attempt(this::checkDamage);
+    attempt(this::supply);
   }
 
-  /** A missing row is never supplied if only concurrent patches of it are ordered. */
-  private boolean needsMaking() {
-    Following open = following;
-    return open == null
-        || link.damage().isPresent()
-        || (lacksRows(open)
-            && store.state().newestOwnSeq() >= open.pendingUpTo
-            && open.position >= store.state().position());
+  private boolean isOutOfStep(Following now) {
+    return hasOutdatedEstimates(now) || waitsForFile() != isAhead(now);
   }
 
-  private boolean lacksRows(Following open) {
-    return open.unknownRows > store.heldBackRows();
+  private boolean hasOutdatedEstimates(Following now) {
+    return now.open.standing().estimates() && store.state().newestOwnSeq() >= now.pendingUpTo;
+  }
+
+  /** Whether the file would need decisions that the mirror does not have. */
+  private boolean isAhead(Following now) {
+    return now.open.standing().decidesAfter() > filePosition() && isNeeded();
+  }
+
+  private boolean waitsForFile() {
+    Lack why = lack;
+    return why != null && why.why().equals(AHEAD);
+  }
+
+  private void align(Following now) {
+    if (!now.equals(following)) {
+      return;
+    }
+    if (lack == null || waitsForFile()) {
+      OptionalLong position = OptionalLong.of(now.open.standing().decidesAfter());
+      lack = isAhead(now) ? new Lack(AHEAD, false, position, 0) : null;
+    }
+    if (lack == null && hasOutdatedEstimates(now)) {
+      now.open.forgetEstimates();
+    }
   }
 
   private void checkDamage() throws IOException {
@@ -246,48 +317,116 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     }
   }
 
-  /** Copies the application's file. The rows under its pending keys follow through the log. */
-  private void make() throws IOException {
-    if (!needsMaking() || now().isBefore(retryAt)) {
+  /** Goes on with the stored mirror, or copies the file, or else asks for a snapshot. */
+  private void supply() throws IOException {
+    Lack why = lack;
+    if (why == null || why.snapshot().isPresent() || !pause.isOver(true)) {
       return;
     }
-    Optional<String> obstacle = files.shortage(files.database());
-    if (obstacle.isEmpty() && !store.schema().isOrdered()) {
-      obstacle = Optional.of("it is made when this node's schema change has replicated");
+    reopen();
+    Following stored = following;
+    if (stored != null) {
+      lack = null;
+      align(stored);
+      advanceTo(filePosition());
+      return;
     }
-    if (obstacle.isPresent()) {
-      if (following == null) {
-        failure = obstacle.get();
-        view.hide("it has no mirror: " + obstacle.get());
+    Optional<String> shortage = files.shortage(fileIsInexact);
+    if (shortage.isEmpty() && !fileIsInexact) {
+      lack = COMING;
+      logged.restart();
+      fileIsInexact = !make(() -> store.mirrorSource().exact(), copy -> {});
+      if (!fileIsInexact) {
+        return;
       }
-      return;
+      shortage = files.shortage(true);
     }
-    failure = null;
-    if (following != null) {
-      postponeRetry();
-    }
+    lose(
+        shortage.orElse("it has no mirror, and takes one from another node's snapshot"),
+        shortage.isEmpty() ? OptionalLong.of(filePosition()) : OptionalLong.empty(),
+        0);
+  }
+
+  private void lose(String why, OptionalLong snapshot, int author) {
+    lack = new Lack(why, true, snapshot, author);
+    view.hide(why);
+  }
+
+  /** Makes the mirror of a sealed copy of the file; false if there is no such copy. */
+  private boolean make(Supplier<Optional<Path>> copier, Consumer<Path> note) throws IOException {
     ChunkIndex.Hold hold = chunks.hold();
-    try (hold;
-        StagedReplica copy = store.stage()) {
-      Path sealed = SqliteSnapshot.of(copy.seal()).path();
-      try {
-        Mirror.noteUnknown(sealed, copy.unknown());
-        replaceWith(sealed);
-      } finally {
-        Files.deleteIfExists(sealed);
+    try (hold) {
+      Optional<Path> copy = copier.get();
+      if (copy.isEmpty()) {
+        return false;
       }
-      log.atInfo().addKeyValue("position", copy.store().state().position()).log("mirror made");
+      try {
+        note.accept(copy.get());
+        replaceWith(copy.get());
+      } finally {
+        Files.deleteIfExists(copy.get());
+      }
+      log.atInfo().addKeyValue("position", position().orElse(-1)).log("mirror made");
+      return true;
     }
+  }
+
+  @Override
+  public void seed(long after) {
+    attempt(
+        () -> {
+          if (lack().filter(Lack::allowsSeed).isEmpty()) {
+            return;
+          }
+          log.atWarn().log("no reachable member has a mirror: seeding one from this node's file");
+          Following stopped = following;
+          if (stopped == null) {
+            lack = COMING; // so that no other node begins to seed meanwhile
+            Seed seed = Seed.after(Math.max(after, filePosition()));
+            LongStream.Builder pending = LongStream.builder();
+            var unused =
+                make(
+                    () -> Optional.of(store.mirrorSource().estimated(pending)),
+                    copy ->
+                        Mirror.noteSeed(
+                            copy,
+                            seed,
+                            pending.build().filter(key -> logged.find(key) == null).toArray()));
+          } else {
+            stopped.open.reseed(after);
+            withholdFeed(stopped);
+            lack = null;
+          }
+        });
+  }
+
+  /**
+   * The seed or settlement to propose. Call about once a second, in format 6.
+   *
+   * @param epoch in which this node sends
+   */
+  public Optional<Fence> dueFence(long epoch) {
+    List<Fence> due = new ArrayList<>();
+    attempt(
+        () -> {
+          Following now = following;
+          if (now != null && lack == null && isNeeded()) {
+            now.open.dueFence(epoch).ifPresent(due::add);
+          }
+        });
+    return due.stream().findAny();
   }
 
   @Override
   public boolean reaches(long position) {
     requested = position;
-    if (merges() && isAwaitedAt(position)) {
+    if (!isNeeded()) {
+      return true;
+    }
+    if (!hasReached(position)) {
       attempt(() -> advanceTo(position));
     }
-
-    return !merges() || !isAwaitedAt(position);
+    return hasReached(position);
   }
 
   @Override
@@ -296,58 +435,79 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   }
 
   private void advanceTo(long position) throws IOException {
-    Following open = following;
-    while (open != null && open.position < position) {
-      if (!apply(open)) {
-        checkLogs(open, position);
+    Following now = following;
+    while (now != null && now.position() < position) {
+      if (!apply(now)) {
+        checkLogs(now, position);
         return;
       }
     }
   }
 
-  private boolean apply(Following open) {
-    open.mirror.keepFormerRows(
-        !store.state().writers().hasOneWriter()
-            || !open.mirror.replica().state().writers().hasOneWriter());
-    boolean applied = false;
-    try {
-      applied =
-          open.applier.step(
-              fence -> {
-                if (open.unknownRows == 0) {
-                  uses.passed(fence, open.file);
-                }
-              });
-    } catch (PartUnavailableException e) {
-      log.atDebug().setCause(e).log("the mirror tries again");
-      open.reload();
+  private boolean apply(Following now) throws IOException {
+    if (lack != null) {
+      return false;
     }
-    publish(open);
+    Standing before = now.open.standing();
+    now.open
+        .mirror()
+        .keepFormerRows(
+            !store.state().writers().hasOneWriter()
+                || !before.state().writers().hasOneWriter()
+                || before.phase().isPresent()
+                || isNeeded());
+    boolean applied =
+        now.open.step(
+            fence -> {
+              if (before.unknownRows() == 0) {
+                uses.passed(fence, now.open.file());
+              }
+            });
+    publish(now);
+    OptionalLong seed = now.open.stoppedAt();
+    if (seed.isPresent()) {
+      log.atWarn()
+          .addKeyValue("position", seed.getAsLong())
+          .log("another node has seeded a mirror");
+      lose("another node has seeded a mirror, and this one takes it from a snapshot", seed, 0);
+    }
     return applied;
   }
 
   /** A mirror stays while the file needs a snapshot, too: the installation needs its rows. */
-  private void checkLogs(Following open, long filePosition) throws IOException {
+  private void checkLogs(Following now, long filePosition) throws IOException {
     long needed = Floors.needed(logs);
-    if (open.position < needed && needed <= filePosition) {
+    if (now.position() < needed && needed <= filePosition) {
       throw new IOException("the raft logs no longer hold the entries that it needs");
     }
+  }
+
+  @Override
+  public boolean divergesFrom(Snapshot snapshot) {
+    Following now = following;
+    return (now != null && now.open.standing().seeded())
+        || phaseOf(snapshot).filter(it -> it.decidedSince() > filePosition()).isPresent();
+  }
+
+  private Optional<MergePhase> phaseOf(Snapshot snapshot) {
+    return SqliteSnapshot.of(snapshot).mirrorPhase(store.options());
   }
 
   @Override
   public void install(Snapshot snapshot, boolean inDoubt, Runnable install) {
     lock.lock();
     try {
-      if (merges()) {
-        attempt(() -> advanceTo(store.state().position()));
+      if (isNeeded()) {
+        attempt(() -> advanceTo(filePosition()));
       }
-      Following open = following;
+      Following before = following;
+      boolean needs = phaseOf(snapshot).isPresent();
       boolean outdated =
           inDoubt
-              || (!snapshot.state().writers().hasOneWriter()
-                  && (open == null || open.position < snapshot.state().position()));
+              || ((needs || !snapshot.state().writers().hasOneWriter())
+                  && !hasReached(snapshot.state().position()));
       Path source = SqliteSnapshot.of(snapshot).path();
-      if (outdated && (merges() || open != null) && files.shortage(source).isEmpty()) {
+      if (outdated && (needs || before != null) && files.hasRoomFor(source, needs)) {
         attempt(() -> files.copyAsNext(source));
       }
       try {
@@ -355,12 +515,25 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       } finally {
         attempt(this::reopen);
       }
-      if (outdated && open != null && open.equals(following)) {
-        giveUp(new IOException("the disk has no room for a copy of the snapshot"));
+      if (outdated && (following == null || following.equals(before))) {
+        attempt(() -> dropOutdated(needs || before != null));
       }
     } finally {
       lock.unlock();
     }
+  }
+
+  /** The file has a snapshot's rows, and no copy of the snapshot has become its mirror. */
+  private void dropOutdated(boolean wanted) throws IOException {
+    if (wanted) {
+      throw new IOException("cannot copy the snapshot; check the space in " + files.directory());
+    }
+    forget("it is not needed");
+  }
+
+  @Override
+  public void discard() {
+    attempt(() -> forget("its mirror is being rebuilt"));
   }
 
   /**
@@ -373,25 +546,19 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     boolean[] applied = {false};
     attempt(
         () -> {
-          Following open = following;
+          Following now = following;
           applied[0] =
-              open != null
-                  && (open.position <= Math.max(requested, decided) || uses.hasReaders())
-                  && apply(open);
+              now != null
+                  && (now.position() <= Math.max(requested, decided) || uses.hasReaders())
+                  && apply(now);
         });
     return applied[0];
   }
 
-  /** The position from which on the feed waits for repairs. */
-  public OptionalLong unrepairedSince() {
-    Following open = following;
-    return open == null ? OptionalLong.empty() : open.unrepairedSince;
-  }
-
   /** Empty without a mirror. */
   public OptionalLong position() {
-    Following open = following;
-    return open == null ? OptionalLong.empty() : OptionalLong.of(open.position);
+    Following now = following;
+    return now == null ? OptionalLong.empty() : OptionalLong.of(now.position());
   }
 
   /**
@@ -403,85 +570,112 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     ReplicaState durable = store.state();
     Following trimmed = following;
     if (trimmed != null && trimmed.forgotten < durable.position()) {
+      if (trimmed.forgotten < 0) {
+        store.mirrorSource().forgetHistory();
+      }
       sync.run();
       store.policy().betweenCaptures(() -> link.durable(durable));
     }
     attempt(
         () -> {
-          if (!merges() && !uses.hasReaders()) {
-            failure = null;
-            retryAt = Instant.MIN;
-            delete("it is not needed");
+          if (!isNeeded() && !servesReaders()) {
+            forget("it is not needed");
             return;
           }
           checkDamage();
           if (trimmed != null && trimmed.equals(following)) {
             check(trimmed, durable.position());
-            trim(trimmed, durable.position());
+            trim(trimmed, durable);
           }
-          // Where tables merge, the applier makes it, so that the file cannot pass it meanwhile.
-          if (!merges() && !uses.awaitsSnapshot()) {
-            make();
+          // The applier supplies a mirror that is needed, so that the file cannot pass it.
+          if (!isNeeded() && !uses.awaitsSnapshot()) {
+            makeForReaders();
           }
         });
   }
 
-  private void check(Following open, long filePosition) throws IOException {
-    checkLogs(open, filePosition);
-    if (!Files.exists(open.file)) {
-      throw new IOException(open.file + " was deleted");
+  /**
+   * Once tables no longer merge, nothing accepts a seeded mirror or resumes one that has stopped.
+   */
+  private boolean servesReaders() {
+    Following now = following;
+    return uses.hasReaders() && (now == null || (lack == null && !now.open.standing().seeded()));
+  }
+
+  /** Copies the application's file. The rows under its pending keys follow through the log. */
+  private void makeForReaders() throws IOException {
+    Following now = following;
+    if ((now != null && !lacksRowsForGood(now)) || !pause.isOver(false)) {
+      return;
     }
-    if (!uses.hasReaders() && files.isCrowdedBy(open.file)) {
-      throw new IOException("the disk of " + files.directory() + " is nearly full");
+    Optional<String> obstacle = files.shortage(false);
+    if (obstacle.isEmpty() && !store.schema().isOrdered()) {
+      obstacle = Optional.of("its mirror is made when this node's schema change has replicated");
     }
-    if (open.position >= open.goal) {
-      open.goal = filePosition;
-      open.goalSince = now();
-    } else if (now().isAfter(open.goalSince.plus(MAX_LAG))) {
+    if (obstacle.isPresent()) {
+      if (now == null) {
+        lose(obstacle.get(), OptionalLong.empty(), 0);
+      }
+      return;
+    }
+    if (now != null) {
+      pause.begin();
+    }
+    Set<Long> unknown = new HashSet<>();
+    var unused =
+        make(
+            () -> {
+              try (StagedReplica copy = store.stage()) {
+                unknown.addAll(copy.unknown());
+                return Optional.of(SqliteSnapshot.of(copy.seal()).path());
+              }
+            },
+            copy -> Mirror.noteUnknown(copy, unknown));
+  }
+
+  /** A pending write may be given up before it is sent, and then supplies no row. */
+  private boolean lacksRowsForGood(Following now) {
+    return now.open.standing().unknownRows() > store.heldBackRows()
+        && store.state().newestOwnSeq() >= now.pendingUpTo
+        && now.position() >= filePosition();
+  }
+
+  private void check(Following now, long filePosition) throws IOException {
+    checkLogs(now, filePosition);
+    if (!Files.exists(now.open.file())) {
+      throw new IOException(now.open.file() + " was deleted");
+    }
+    if (isNeeded() || now.position() >= now.goal) {
+      now.goal = filePosition;
+      now.goalSince = now();
+    } else if (now().isAfter(now.goalSince.plus(MAX_LAG))) {
       throw new IOException("it lags by more than %d minutes".formatted(MAX_LAG.toMinutes()));
     }
   }
 
-  private void trim(Following open, long durable) {
-    if (open.forgotten < durable) {
-      open.mirror.forgetUpTo(durable);
-      open.forgotten = Math.min(durable, open.position);
+  private void trim(Following now, ReplicaState durable) throws IOException {
+    if (now.forgotten < durable.position()) {
+      now.open.mirror().forgetUpTo(durable);
+      now.forgotten = Math.min(durable.position(), now.position());
     }
     // After a large transaction, the file needs this memory for its own page cache.
-    open.mirror.replica().outlook().releaseMemory();
-    SpoolSpan span = open.span;
-    if (span != null) {
+    now.open.mirror().replica().outlook().releaseMemory();
+    SpoolSpan span = now.span;
+    if (span != null && lack == null) {
       // On a disk that is nearly full, the spool only uses its pages again.
-      open.span =
+      now.span =
           trimSpool(
-              open,
+              now,
               files.freeBytes().getAsLong() < MirrorFiles.LOW_BYTES
                   ? Math.max(MIN_SPOOL_BYTES, span.bytes())
                   : Long.MAX_VALUE);
-      publish(open);
+      publish(now);
     }
   }
 
-  /** The mirror has wrong rows, so it is made again. */
+  /** The mirror has wrong rows, so it is replaced. */
   public void distrust(String why) {
     link.damaged(new IOException(why));
-  }
-
-  /** Present for as long as updates may be sent as whole rows for want of a mirror. */
-  public Optional<String> warning() {
-    Following open = following;
-    String why = failure;
-    String cause =
-        open == null
-            ? (why == null ? null : "this node has no mirror: " + why)
-            : lacksRows(open)
-                ? "this node's new mirror lacks %d rows until they have replicated"
-                    .formatted(open.unknownRows)
-                : null;
-    return Optional.ofNullable(merges() ? cause : null)
-        .map(
-            it ->
-                "updates are sent as whole rows, and can overwrite concurrent ones, because " + it);
   }
 
   private interface MirrorWork {
@@ -499,31 +693,60 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
         log.atDebug().setCause(e).log("the mirror was interrupted");
         close(); // the node stops, and the next start needs the mirror
       } else {
-        giveUp(e);
+        failed(e);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  /** Deleting the mirror also gives room to a full disk. */
-  private void giveUp(Exception why) {
-    log.atWarn().addKeyValue("reason", why.getMessage()).log("rebuilding the mirror");
+  private void failed(Exception why) {
     log.atDebug().setCause(why).log("the mirror failed");
-    failure = "it is being rebuilt: " + why.getMessage();
-    postponeRetry();
+    pause.begin();
     try {
-      delete("its mirror is being rebuilt: " + why.getMessage());
+      if (isNeeded() && Mirror.isDiskFault(why) && files.current().isPresent()) {
+        suspend(why);
+      } else {
+        giveUp(why);
+      }
     } catch (IOException | RuntimeException e) {
-      log.atWarn().setCause(e).log("cannot delete the mirror");
+      log.atWarn().setCause(e).log("cannot clean up after a failure of the mirror");
     }
   }
 
-  /** The first retry follows at once. The pause then doubles until a mirror lasts. */
-  private void postponeRetry() {
-    Duration pause = now().isAfter(retryAt.plus(MAX_RETRY_PAUSE)) ? Duration.ZERO : retryPause;
-    retryAt = now().plus(pause);
-    retryPause = Collections.min(List.of(MAX_RETRY_PAUSE, pause.multipliedBy(2).plusSeconds(1)));
+  /** Keeps the mirror, and opens it again at once, so that captures still have before-images. */
+  private void suspend(Exception why) throws IOException {
+    log.atWarn().addKeyValue("reason", why.getMessage()).log("the mirror waits for its disk");
+    String text =
+        "its mirror cannot be written (%s); free space in %s, or repair that disk"
+            .formatted(why.getMessage(), files.directory());
+    lack = COMING;
+    try {
+      store.policy().betweenCaptures(() -> closeMirror(text));
+      open(files.current().orElseThrow());
+    } finally {
+      lack = new Lack(text, false, OptionalLong.empty(), 0);
+    }
+  }
+
+  private void giveUp(Exception why) throws IOException {
+    log.atWarn().addKeyValue("reason", why.getMessage()).log("rebuilding the mirror");
+    String text = "its mirror is being rebuilt: " + why.getMessage();
+    if (why instanceof ChecksumMismatchException migration) {
+      lose(text, OptionalLong.of(migration.position()), migration.author());
+    } else {
+      lose(text, OptionalLong.empty(), 0);
+    }
+    fileIsInexact = false;
+    delete(text);
+  }
+
+  /** Deletes the mirror although it has not failed, so the next one is made without a pause. */
+  private void forget(String why) throws IOException {
+    lack = COMING;
+    fileIsInexact = false;
+    pause.end();
+    delete(why);
   }
 
   private void delete(String why) throws IOException {
@@ -533,12 +756,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   }
 
   private void closeMirror(String why) {
-    Following open = following;
+    Following now = following;
     following = null;
     view.hide(why);
     link.detach();
-    if (open != null) {
-      open.mirror.close();
+    if (now != null) {
+      now.open.close();
     }
   }
 
@@ -547,6 +770,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     lock.lock();
     try {
       closed = true;
+      lack = COMING;
       store.policy().betweenCaptures(() -> closeMirror("this node is stopping"));
     } finally {
       lock.unlock();

@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,7 @@ final class ApplierEvents implements Applier.Observer {
   private final CircuitBreaker breaker;
   private final Runnable decided;
   private final Supplier<OwnWrites> ownWrites;
+  private final OverdueDeferral overdue = new OverdueDeferral(System::nanoTime);
   private volatile String progress = "";
 
   /**
@@ -52,6 +54,11 @@ final class ApplierEvents implements Applier.Observer {
   public void writing() {
     rhythm.awaitPause();
     ownWrites.get().awaitTurn(rhythm::confirmPause);
+  }
+
+  @Override
+  public BooleanSupplier patienceFor(long position) {
+    return overdue.patienceFor(position);
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.RowImage;
@@ -153,8 +154,8 @@ public final class Donation implements AutoCloseable {
    * Applies to the copy what has come since, as far as it is needed.
    *
    * @return whether the snapshot is complete; if not, step again when more is committed
-   * @throws IllegalStateException when this node has skipped a part of its own logs meanwhile: the
-   *     donation cannot be completed
+   * @throws IllegalStateException if the donation cannot be completed, as when this node has
+   *     skipped a part of its own logs meanwhile
    */
   public boolean step() {
     while (!complete()) {
@@ -163,26 +164,36 @@ public final class Donation implements AutoCloseable {
             "cannot complete the snapshot: this node caught up by a snapshot itself meanwhile;"
                 + " ask again");
       }
+      checkExact();
       withdrawLargeRows();
       if (!applier.step() && !applier.settle()) {
         return false;
       }
     }
+    checkNoSeed();
     return true;
+  }
+
+  /** The copy decides as a mirror does, so where tables merge it must have every ordered row. */
+  private void checkExact() {
+    checkNoSeed();
+    if (staged.store().outlook().mirrorPhase().isPresent()
+        && staged.unknown().stream().anyMatch(missing.keyHashes::contains)) {
+      throw new IllegalStateException(
+          "cannot complete the snapshot: no mirror has supplied the rows under this node's pending writes; ask again");
+    }
+  }
+
+  private void checkNoSeed() {
+    if (missing.metSeed) {
+      throw new IllegalStateException(
+          "cannot complete the snapshot: a node has seeded a mirror meanwhile; ask again");
+    }
   }
 
   private boolean complete() {
     boolean whole = missing.keyHashes.isEmpty() || !rules.keep(Rule.DONOR_SENDS_THE_TAIL);
-    return whole && applier.state().position() >= position && !awaitsRepair();
-  }
-
-  /**
-   * The donor meets the same claim and undoes it. Once it has nothing left to send, none follows.
-   */
-  private boolean awaitsRepair() {
-    return purpose == Purpose.ANOTHER_NODE
-        && staged.awaitsRepair()
-        && (store.state().position() != applier.state().position() || store.pendingChanges() > 0);
+    return whole && applier.state().position() >= position;
   }
 
   /**
@@ -198,6 +209,7 @@ public final class Donation implements AutoCloseable {
 
     private final Set<Long> resent = new HashSet<>();
     private final long donor;
+    private boolean metSeed;
 
     private Missing(long donor, long[] leftOut, long[] onlyResent) {
       Arrays.stream(onlyResent).forEach(resent::add);
@@ -223,6 +235,11 @@ public final class Donation implements AutoCloseable {
             .filter(resent::contains)
             .forEach(keyHashes::remove);
       }
+    }
+
+    @Override
+    public void fired(Fence fence, long position) {
+      metSeed |= fence.hasSeed();
     }
   }
 

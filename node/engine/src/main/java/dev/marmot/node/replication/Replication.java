@@ -105,6 +105,7 @@ final class Replication implements AutoCloseable {
             parts.applying().maxRows(),
             ProtocolRules.ALL,
             events);
+    applier.follow(watchers.mirror());
     this.ownWrites = new OwnWrites(parts.self(), logs, parts.store(), applier, this::isRequested);
     this.applierLoop = new Loop("n" + parts.self() + "-applier", this::apply);
     this.originLoop = new Loop("n" + parts.self() + "-origin", this::send);
@@ -145,7 +146,9 @@ final class Replication implements AutoCloseable {
   }
 
   private boolean standsStill() {
-    return watchers.hold().standsStill() || parts.breaker().waiting().isPresent();
+    return watchers.hold().standsStill()
+        || parts.breaker().waiting().isPresent()
+        || watchers.mirror().lack().isPresent();
   }
 
   void start() {
@@ -209,7 +212,7 @@ final class Replication implements AutoCloseable {
     tasks.next(Runnable::run);
     long rowsBefore = applier.rows();
     boolean rests = watchers.hold().rests() || parts.breaker().isTripped();
-    if (rests) {
+    if (rests || watchers.mirror().lack().isPresent()) {
       originLoop.wake(); // it reads on by itself
     }
 

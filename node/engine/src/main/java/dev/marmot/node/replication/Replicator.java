@@ -53,6 +53,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private volatile SchemaHold hold = SchemaHold.none();
   private volatile MirrorGate mirror = MirrorGate.NONE;
   private volatile Timings timings = Timings.NONE;
+  private volatile BooleanSupplier decides = () -> true;
   private volatile long newestEntry = LogPosition.NONE.index();
   private volatile long appliedAtStart = LogPosition.NONE.index();
   private volatile @Nullable Replication running;
@@ -137,6 +138,21 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     mirror = gate;
   }
 
+  /** For the methods that any thread may call. */
+  public MirrorGate mirror() {
+    return mirror;
+  }
+
+  /** See {@link Origin#decideIf}. Call before the start. */
+  public void decideIf(BooleanSupplier condition) {
+    decides = condition;
+  }
+
+  /** Whether this node's records say that the mirror decides. */
+  public boolean decides() {
+    return decides.getAsBoolean();
+  }
+
   /** Sets where schema changes wait. Call before the start. */
   public void hold(SchemaHold schema) {
     hold = schema;
@@ -175,9 +191,10 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * @param leadsOrderLog whether this node is the one that looks after the others' epochs now
    */
   public void start(OrderedLogs logs, BooleanSupplier leadsOrderLog) {
-    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, onTerm);
+    Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, onTerm, mirror);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
-    replication.applier().follow(mirror);
+
+    replication.origin().decideIf(decides);
     running = replication;
     replication.start();
   }
@@ -264,6 +281,27 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     return SnapshotNeed.of(parts, Optional.ofNullable(running), state().position());
   }
 
+  /** Whether this node can give no snapshot until it has got a snapshot or a seed itself. */
+  public boolean hasLostMirror() {
+    return running != null
+        && (snapshotNeeded().isPresent()
+            || mirror.lack().filter(MirrorGate.Lack::lost).isPresent());
+  }
+
+  /** Whether this node lacks only a mirror, and may seed one if no other member has any. */
+  public boolean maySeed() {
+    return snapshotNeeded().isEmpty()
+        && mirror
+            .lack()
+            .filter(it -> it.allowsSeed() && (it.author() == 0 || it.author() == parts.self()))
+            .isPresent();
+  }
+
+  /** See {@link MirrorGate#seed}. */
+  public CompletionStage<Boolean> seed(long after) {
+    return between(() -> mirror.seed(after));
+  }
+
   /** The last migration that gave another result here than at its author. */
   public Optional<ChecksumMismatchException> mismatch() {
     return parts.doubt().mismatch();
@@ -295,6 +333,12 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
           "cannot make a snapshot: node "
               + parts.self()
               + " waits for one itself; ask another node");
+    }
+    Optional<String> refusal = mirror.refusal();
+    if (refusal.isPresent()) {
+      throw new NotStartedException(
+          "cannot make a snapshot of node %d: %s; ask another node, or try again when this one is ready"
+              .formatted(parts.self(), refusal.get()));
     }
     return replication.donate(purpose);
   }

@@ -50,14 +50,13 @@ final class Confirmations {
   }
 
   /**
-   * Completes when the file has applied the order log up to a position, then the commits that had
-   * not seen all of that, and then the repairs of their conflicts.
+   * Completes when the file has applied the order log up to a position, and then the commits that
+   * had not seen all of that.
    */
   CompletableFuture<Long> merged(long position) {
     return replicator
         .reached(Math.max(position, replicator.newestPosition()))
-        .thenCompose(reached -> replicator.flush())
-        .thenCompose(flushed -> replicator.flush());
+        .thenCompose(reached -> replicator.flush());
   }
 
   /** For the commits from now on. */

@@ -256,11 +256,6 @@ public final class DatabaseReplica implements WritableReplica {
   }
 
   @Override
-  public boolean awaitsRepair() {
-    return store.kept().awaitsRepair();
-  }
-
-  @Override
   public void asClient(Runnable wait) {
     confirmations.asClient(wait);
   }

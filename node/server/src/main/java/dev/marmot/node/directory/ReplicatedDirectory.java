@@ -396,11 +396,6 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   }
 
   @Override
-  public boolean awaitsRepair() {
-    return false;
-  }
-
-  @Override
   public void asClient(Runnable wait) {
     wait.run();
   }

@@ -2,6 +2,7 @@ package dev.marmot.node.feed;
 
 import dev.marmot.node.config.FeedConfig;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.node.mirror.MirrorKeeper;
 import dev.marmot.node.mirror.MirrorUses;
@@ -21,15 +22,17 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A node's mirror, with the thread on which it follows the order log. Thread-safe. */
 public final class NodeMirror implements MirrorUses, AutoCloseable {
 
+  private static final Logger log = LoggerFactory.getLogger(NodeMirror.class);
   private static final long ROUND_MILLIS = 1_000;
 
   /** What comes within this time shares a transaction. */
@@ -44,7 +47,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   private final RaftNode raft;
   private final MirrorKeeper keeper;
   private final Loop loop;
-  private final RepairDeadline deadline = new RepairDeadline();
+
   private volatile BiConsumer<Fence, Path> onFence = (fence, mirror) -> {};
   private volatile Duration gather = Duration.ZERO;
 
@@ -62,15 +65,14 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     this.store = store;
     this.replicator = replicator;
     this.raft = raft;
-    Path directory = config.raft().directory().resolve("mirror");
-    moveEarlier(config, directory);
+    moveEarlier(config, directory(config));
     this.loop = new Loop(config.self() + "-mirror", this::step);
     this.keeper =
         new MirrorKeeper(
             store,
             raft,
             replicator.chunks(),
-            MirrorFiles.of(directory, cluster, config.database(), store),
+            files(config, cluster, store),
             this,
             ProtocolRules.ALL);
     replicator.follow(keeper);
@@ -80,6 +82,36 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
             loop.wakeUnlessWithin(gather);
           }
         });
+  }
+
+  private static Path directory(NodeConfig config) {
+    return config.raft().directory().resolve("mirror");
+  }
+
+  /** Where a node keeps the mirror of this file. */
+  public static MirrorFiles files(NodeConfig config, String cluster, SqliteReplicaStore store) {
+    return MirrorFiles.of(directory(config), cluster, config.database(), store);
+  }
+
+  /**
+   * Says what a mirror needs, unless this node has one or merges nothing. Call before the file or
+   * the directory is changed.
+   *
+   * @param format of the node's directory; 0 for a new one
+   */
+  public static void announce(NodeConfig config, int format) {
+    boolean primary =
+        config.options().getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
+    if (format < ClusterFormat.DECIDING
+        && !primary
+        && config.replication().schema().replicates()
+        && !Files.exists(directory(config))) {
+      boolean fits =
+          config.raft().directory().toFile().getUsableSpace()
+              >= MirrorFiles.neededBytes(config.database());
+      (fits ? log.atInfo() : log.atWarn())
+          .log((fits ? "" : "the disk is too full: ") + MirrorFiles.notice(config.database()));
+    }
   }
 
   /** Up to format 4, the feed and rollbacks each had a mirror, and only the feed's had a spool. */
@@ -104,8 +136,10 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     if (System.nanoTime() - nextRoundNanos >= 0) {
       nextRoundNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS);
       keeper.maintain(store::sync);
-      deadline
-          .tick(keeper.unrepairedSince(), keeper.position().orElse(-1))
+      replicator
+          .progress()
+          .filter(any -> replicator.decides())
+          .flatMap(origin -> keeper.dueFence(origin.epoch()))
           .ifPresent(replicator::propose);
       gather = hasReaders() ? Duration.ZERO : UNREAD_GATHER;
     }
@@ -140,20 +174,31 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   /** A snapshot of the mirror, if there is one at this position or later. */
   public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
     Optional<MirrorView.Ready> found =
-        view().ready().filter(ready -> hasReaders() && ready.span().newest() >= position);
+        view()
+            .ready()
+            .filter(
+                ready ->
+                    (hasReaders() || keeper.lack().isPresent())
+                        && ready.span().newest() >= position);
     return found.isEmpty()
         ? Optional.empty()
         : Optional.of(Mirror.snapshot(found.get().file(), target));
   }
 
+  /** Why this node is not ready; empty if it has the mirror that it needs. */
+  public Optional<String> state() {
+    return keeper
+        .lack()
+        .map(lack -> "this node applies no rows: " + lack.why())
+        .or(keeper::refusal);
+  }
+
   /** What a ready node tells, too. */
   public List<String> warnings() {
-    List<String> warnings = new ArrayList<>(keeper.warning().stream().toList());
     String waiting = view().waiting();
-    if (!waiting.isEmpty() && !config.feed().enabled() && rollsBackAlone()) {
-      warnings.add("after a failover, this node needs the other server to return: " + waiting);
-    }
-    return warnings;
+    return !waiting.isEmpty() && !config.feed().enabled() && rollsBackAlone()
+        ? List.of("after a failover, this node needs the other server to return: " + waiting)
+        : List.of();
   }
 
   /** Whether this server and the witnesses are a majority, while another may be the primary. */

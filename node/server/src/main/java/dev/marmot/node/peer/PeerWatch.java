@@ -39,7 +39,7 @@ public final class PeerWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeerWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration HEAR_ALL = Duration.ofSeconds(10);
+  private static final Duration FORMAT_PATIENCE = Duration.ofSeconds(3);
   private static final Executor SOON = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   /** When nothing was ordered in so many rounds, those who are well are asked in one of so many. */
@@ -104,26 +104,34 @@ public final class PeerWatch implements AutoCloseable {
     return askAll(this::isReachable);
   }
 
-  /** Completes when every other member has reported, or after ten seconds. */
-  public CompletableFuture<Void> hearAll() {
-    return hearAll(System.nanoTime() + HEAR_ALL.toNanos());
+  /**
+   * Completes when the cluster uses this version's format, or a member is away or older, or after a
+   * few seconds.
+   */
+  public CompletableFuture<Void> awaitFormat() {
+    return awaitFormat(System.nanoTime() + FORMAT_PATIENCE.toNanos());
   }
 
-  /** A call can fail at once although its member is up, while the connection is being retried. */
-  private CompletableFuture<Void> hearAll(long deadline) {
+  private CompletableFuture<Void> awaitFormat(long deadline) {
+    if (format.current() == ClusterFormat.SUPPORTED || System.nanoTime() - deadline > 0) {
+      return CompletableFuture.allOf();
+    }
     return askAll(member -> !member.equals(self))
         .thenCompose(
             asked -> {
-              boolean all =
-                  raft.members().stream()
-                      .map(Member::id)
-                      .allMatch(id -> id.equals(self) || isReachable(id));
-              if (all || System.nanoTime() - deadline > 0) {
-                return CompletableFuture.allOf();
-              }
-              return CompletableFuture.runAsync(() -> {}, SOON)
-                  .thenCompose(waited -> hearAll(deadline));
+              advanceFormat();
+              return raft.members().stream().map(Member::id).allMatch(this::isUpgraded)
+                  ? CompletableFuture.runAsync(() -> {}, SOON)
+                      .thenCompose(waited -> awaitFormat(deadline))
+                  : CompletableFuture.allOf();
             });
+  }
+
+  private boolean isUpgraded(NodeId member) {
+    return member.equals(self)
+        || peer(member)
+            .filter(it -> it.reachable() && it.supportedFormat() >= ClusterFormat.SUPPORTED)
+            .isPresent();
   }
 
   private boolean isReachable(NodeId member) {

@@ -231,16 +231,11 @@ final class Handover {
   /** Resolves this node's conflicts with the writes up to a position. Its application goes on. */
   void merge(long position) {
     replica.asClient(
-        () -> {
-          get(
-              replica.merged(position),
-              SEND.multipliedBy(2),
-              "node %d has not applied the other nodes' last commits".formatted(role.self));
-          // The term would roll back the repairs that this node cannot make itself.
-          if (!holdsWithin(() -> !replica.awaitsRepair(), TAKE_OVER)) {
-            log.atWarn().log("becoming the primary with rejected rows; see marmot held");
-          }
-        });
+        () ->
+            get(
+                replica.merged(position),
+                SEND.multipliedBy(2),
+                "node %d has not applied the other nodes' last commits".formatted(role.self)));
   }
 
   /** For what this node has to apply; what looks like a rebuild can delay that by ten seconds. */

@@ -79,9 +79,6 @@ public interface WritableReplica extends Replica {
   /** Completes when it has resolved its conflicts with the writes up to a position. */
   CompletionStage<?> merged(long position);
 
-  /** Whether a conflict still waits for another node's repair. */
-  boolean awaitsRepair();
-
   /**
    * Runs a wait as a client's, so that the replica does not keep it waiting for the application.
    */

@@ -5,6 +5,7 @@ import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.Signal;
 import dev.marmot.node.replication.apply.Fencing;
+import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
@@ -24,6 +25,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +51,7 @@ public final class Recovery implements AutoCloseable {
   private final PeerWatch peers;
   private final Path directory;
   private final Path database;
+  private final MirrorSurvey survey;
   private final Thread thread;
   private final Signal fellBehind = new Signal();
   private volatile boolean running = true;
@@ -72,6 +76,7 @@ public final class Recovery implements AutoCloseable {
     this.peers = peers;
     this.directory = directory;
     this.database = database;
+    this.survey = new MirrorSurvey(raft, self, peers);
     this.thread = new Thread(this::run, self + "-recovery");
     this.thread.setDaemon(true);
   }
@@ -91,7 +96,7 @@ public final class Recovery implements AutoCloseable {
 
   /** What this node is waiting for; empty when it needs no snapshot. */
   public Optional<String> state() {
-    OptionalLong needed = replicator.snapshotNeeded();
+    OptionalLong needed = needed();
     if (needed.isEmpty()) {
       return Optional.empty();
     }
@@ -101,12 +106,22 @@ public final class Recovery implements AutoCloseable {
             .formatted(needed.getAsLong(), why == null ? "" : ": " + why, coming));
   }
 
+  /** The earliest position of a snapshot that the file or its mirror needs. */
+  private OptionalLong needed() {
+    OptionalLong forMirror =
+        replicator.mirror().lack().map(MirrorGate.Lack::snapshot).orElse(OptionalLong.empty());
+    return LongStream.concat(
+            replicator.snapshotNeeded().stream(),
+            forMirror.stream().map(position -> Math.max(position, replicator.state().position())))
+        .max();
+  }
+
   private void run() {
     try {
       while (running) {
         Set<LogId> behind = replicator.behindOwnLogs();
         raft.mayNotLead(behind);
-        OptionalLong needed = replicator.snapshotNeeded();
+        OptionalLong needed = needed();
         look(needed);
         // What is needed changes in the logs, the file and the peers.
         if (behind.isEmpty() && needed.isEmpty() && replicator.progress().isPresent()) {
@@ -123,16 +138,39 @@ public final class Recovery implements AutoCloseable {
   private void look(OptionalLong needed) throws InterruptedException {
     if (needed.isEmpty()) {
       problem = null;
+      survey.reset();
       return;
     }
-    if (replicator.fencing().filter(Fencing::isDue).isPresent()
-        && rollBackAlone(needed.getAsLong())) {
+    boolean ownMirrorHelps =
+        replicator.fencing().filter(Fencing::isDue).isPresent()
+            || replicator
+                .mirror()
+                .lack()
+                .filter(it -> !it.lost() && it.snapshot().isPresent())
+                .isPresent();
+    if (ownMirrorHelps && installOwnCopy(needed.getAsLong())) {
+      return;
+    }
+    long committed = raft.committed(LogId.ORDER);
+    MirrorSurvey.Result mirrors = survey.ask();
+    if (mirrors.allLost() && replicator.maySeed()) {
+      seed(mirrors, committed);
       return;
     }
     List<NodeId> donors = donors(needed.getAsLong());
-    if (donors.isEmpty()) {
+    donors.removeAll(mirrors.refusals().keySet());
+    if (donors.isEmpty() && !mirrors.refusals().isEmpty()) {
       problem =
-          raft.servers().size() > 1 || replicator.fencing().filter(Fencing::isDue).isPresent()
+          mirrors.refusals().entrySet().stream()
+              .map(
+                  it -> "node %d gives none yet (%s)".formatted(it.getKey().value(), it.getValue()))
+              .collect(Collectors.joining(", "));
+      return;
+    } else if (donors.isEmpty()) {
+      problem =
+          raft.servers().size() > 1
+                  || replicator.snapshotNeeded().isEmpty()
+                  || replicator.fencing().filter(Fencing::isDue).isPresent()
               ? "no node that has reached that position answers"
               : "no other member has a database; to go on with this file, stop the node, run `marmot cleanup`, move the raft directory aside, and start without --adopt";
       return;
@@ -150,7 +188,28 @@ public final class Recovery implements AutoCloseable {
     }
   }
 
-  private boolean rollBackAlone(long needed) throws InterruptedException {
+  /** The last resort for a mirror. Members of format 5 would not know that theirs are replaced. */
+  private void seed(MirrorSurvey.Result mirrors, long after) throws InterruptedException {
+    if (!replicator.decides()) {
+      problem =
+          "no member that answers has a mirror, and none is seeded until all members are up and upgraded";
+    } else if (!mirrors.majority()) {
+      problem = "no member that answers has a mirror, and none is seeded until a majority is up";
+    } else {
+      problem = "no member that answers has a mirror, so one of them seeds it from its file";
+      try {
+        if (mirrors.mayBegin()) {
+          var unused = replicator.seed(after).toCompletableFuture().get();
+          survey.reset();
+        }
+      } catch (ExecutionException e) {
+        problem = "cannot seed a mirror: " + Failures.root(e).getMessage();
+        log.atWarn().setCause(e).log("no mirror seeded");
+      }
+    }
+  }
+
+  private boolean installOwnCopy(long needed) throws InterruptedException {
     try {
       Optional<SqliteSnapshot> own =
           ownCopy.snapshot(needed, Files.createDirectories(directory).resolve("rollback.db"));
@@ -219,7 +278,14 @@ public final class Recovery implements AutoCloseable {
     donors.sort(
         Comparator.comparingLong((NodeId node) -> peers.peer(node).map(Peer::position).orElse(-1L))
             .reversed());
-    int author = replicator.mismatch().map(ChecksumMismatchException::author).orElse(0);
+    int author =
+        replicator
+            .mirror()
+            .lack()
+            .map(MirrorGate.Lack::author)
+            .filter(node -> node != 0)
+            .or(() -> replicator.mismatch().map(ChecksumMismatchException::author))
+            .orElse(0);
     donors.sort(Comparator.comparing(node -> node.value() != author));
     return donors;
   }

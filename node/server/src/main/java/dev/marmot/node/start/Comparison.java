@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -213,6 +214,21 @@ final class Comparison {
   /** Whether a node that said this is from before this version's predecessor. */
   static boolean isTooOld(FirstContent said) {
     return said.getSupportedFormat() < ClusterFormat.PREDECESSOR;
+  }
+
+  /**
+   * The newest format that all founders support; empty unless all have spoken and none has begun.
+   */
+  static OptionalInt foundingFormat(
+      int self, Set<Integer> members, Map<Integer, FirstContent> known) {
+    if (!known.keySet().containsAll(members)
+        || known.values().stream().anyMatch(FirstContent::getBegan)) {
+      return OptionalInt.empty();
+    }
+    return members.stream()
+        .mapToInt(
+            node -> node == self ? ClusterFormat.SUPPORTED : known.get(node).getSupportedFormat())
+        .min();
   }
 
   private static Replaced replaced(int self, String why) {

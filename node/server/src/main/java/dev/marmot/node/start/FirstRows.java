@@ -108,6 +108,7 @@ public final class FirstRows implements FirstStart.Merger, AutoCloseable {
       log.atInfo()
           .addKeyValue("copy", Adoption.keepAside(config.database(), Instant.now()))
           .log("merging the files of all nodes into this one");
+      replicator.mirror().discard();
       for (MergeCounts counts : FirstContents.merge(store, sources, plan.content())) {
         (counts.logged() > 0 ? log.atWarn() : log.atInfo())
             .addKeyValue("node", counts.node())
@@ -146,6 +147,7 @@ public final class FirstRows implements FirstStart.Merger, AutoCloseable {
       if (merged) {
         store.merging().forgetChanges();
       }
+      replicator.mirror().discard();
       store.requireInstall();
       replicator.doubtRows();
     }

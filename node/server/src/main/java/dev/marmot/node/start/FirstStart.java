@@ -53,6 +53,7 @@ public final class FirstStart implements AutoCloseable {
   private final FirstAnswers answers = new FirstAnswers();
   private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
   private final LongSupplier position;
+  private final ClusterFormat format;
   private final Consumer<Throwable> failed;
   private volatile @Nullable Thread thread;
   private volatile FirstContent own;
@@ -99,7 +100,9 @@ public final class FirstStart implements AutoCloseable {
    * @param position where the file stands in the order log; negative while it has nothing of it
    * @param failed told when this node must not go on
    */
-  public FirstStart(FirstContent own, LongSupplier position, Consumer<Throwable> failed) {
+  public FirstStart(
+      FirstContent own, LongSupplier position, ClusterFormat format, Consumer<Throwable> failed) {
+    this.format = format;
     this.self = own.getIdentity().getNodeId();
     this.own = own;
     this.position = position;
@@ -232,6 +235,7 @@ public final class FirstStart implements AutoCloseable {
       failed.accept(new IllegalStateException(replaced.why()));
       return true;
     } else if (outcome instanceof Agreed agreed) {
+      Comparison.foundingFormat(self, members, known).ifPresent(format::follow);
       begin.begin(agreed.content(), agreed.take());
       say(agreed.content().toBuilder());
       waitsFor = "";

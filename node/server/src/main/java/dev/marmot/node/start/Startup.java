@@ -1,6 +1,7 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.feed.NodeMirror;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.identity.ResetNote;
 import dev.marmot.node.identity.StartCheck;
@@ -18,6 +19,7 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,6 +121,9 @@ public final class Startup {
           noted.getAgreed()
               ? noted
               : noted.toBuilder().setSchema(store.schema().declared()).build();
+      if (!inDoubt) {
+        makeFirstMirror(store, identity, file.content());
+      }
       return new Prepared(
           identity,
           store,
@@ -189,6 +194,19 @@ public final class Startup {
           .log("options changed before the first comparison");
       RatisNode.reshape(
           directory.raftLogs(), before.getCluster(), now.getCluster(), now.getShards());
+    }
+  }
+
+  /** Later on, nothing would tell what the rows were that the application has changed by then. */
+  private void makeFirstMirror(
+      SqliteReplicaStore store, NodeIdentity identity, InitialContent content) throws IOException {
+    if (store.state().position() < 0) {
+      progress.accept("making the mirror");
+      try {
+        NodeMirror.files(config, identity.getCluster(), store).makeFirst(store, content);
+      } catch (SqliteReplicationException e) {
+        log.atInfo().addKeyValue("reason", e.getMessage()).log("the mirror is made later");
+      }
     }
   }
 

@@ -80,7 +80,7 @@ final class Answers {
   private static void compareMirror(
       Reading mirror, TableHashes file, Set<Long> without, VerifyHashesReply.Builder reply) {
     try {
-      // A row that only the mirror has rejected so far is about to be repaired.
+      // In format 5, the mirror alone may have rejected a row.
       if (without.containsAll(mirror.undecided())) {
         reply
             .addAllMirrorDifferences(mirror.hashes(without).differing(file).keySet())

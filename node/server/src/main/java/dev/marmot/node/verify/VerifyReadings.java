@@ -23,6 +23,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,7 @@ public final class VerifyReadings implements AutoCloseable {
   private static final Duration LOOK = Duration.ofSeconds(5);
 
   private final SqliteReplicaStore store;
+  private final Supplier<Optional<String>> obstacle;
   private final ScheduledExecutorService thread;
 
   private volatile Consumer<String> distrustMirror = why -> {};
@@ -52,7 +54,11 @@ public final class VerifyReadings implements AutoCloseable {
   @GuardedBy("this")
   private final Map<String, Boolean> over = new LinkedHashMap<>();
 
-  public VerifyReadings(int self, SqliteReplicaStore store) {
+  /**
+   * @param obstacle why this node applies no rows; empty while it does
+   */
+  public VerifyReadings(int self, SqliteReplicaStore store, Supplier<Optional<String>> obstacle) {
+    this.obstacle = obstacle;
     this.store = store;
     this.thread = JobThread.open("n" + self + "-verify-readings");
     JobThread.repeat(thread, "ending old readings", LOOK, LOOK, this::expire);
@@ -115,6 +121,16 @@ public final class VerifyReadings implements AutoCloseable {
     return over.containsKey(id);
   }
 
+  /** Otherwise the comparison would wait for a fence that this node cannot reach. */
+  private void checkApplies(String id) {
+    Optional<String> why = obstacle.get();
+    if (why.isPresent() && reading(id).isEmpty()) {
+      throw new IllegalStateException(
+          "cannot compare: this node applies no rows, because %s; verify again when it is ready"
+              .formatted(why.get()));
+    }
+  }
+
   private synchronized Session asked(String id) {
     if (over.containsKey(id)) {
       throw new IllegalStateException(
@@ -164,7 +180,11 @@ public final class VerifyReadings implements AutoCloseable {
   /** What this node answers to the one that compares. */
   public Map<String, PeerHandler> handlers() {
     return Map.ofEntries(
-        VerifyCalls.KEYS.by(request -> asked(request.getId()).ask(Answers::keys)),
+        VerifyCalls.KEYS.by(
+            request -> {
+              checkApplies(request.getId());
+              return asked(request.getId()).ask(Answers::keys);
+            }),
         VerifyCalls.HASHES.by(
             request -> {
               Session session = asked(request.getId());

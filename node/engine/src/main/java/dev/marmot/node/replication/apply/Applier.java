@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +50,10 @@ public final class Applier {
   private final Fencing fencing;
   private MirrorGate mirror = MirrorGate.NONE;
   private @Nullable WriterWindow window;
-  private RecentMoves moves = new RecentMoves();
+
+  /** The position after which an entry waits for a mirror, so that it is not decoded again. */
+  private long stopped = Long.MIN_VALUE;
+
   private long heldNanos;
   private long freedNanos;
   private final AtomicLong changeSets = new AtomicLong();
@@ -106,6 +110,9 @@ public final class Applier {
 
   private boolean applyNext(int mostRows) {
     mirror.prepare();
+    if (mirror.lack().isPresent()) {
+      return applyWithoutMirror();
+    }
     echoes.look();
     boolean retried = retryHeld();
     heldNanos = retried ? heldRetry.heldNanos() : 0;
@@ -150,6 +157,33 @@ public final class Applier {
     mirror.prepare(); // tables may merge from now on
 
     return true;
+  }
+
+  /** Applies the epochs, terms and fences up to the next entry that a mirror has to decide. */
+  private boolean applyWithoutMirror() {
+    heldNanos = 0;
+    long position = store.state().position();
+    Optional<Plan> next =
+        echoes.isEmpty() && position != stopped ? planner.next(store.state(), 1) : Optional.empty();
+    List<Plan.Entry> entries =
+        next.stream()
+            .flatMap(plan -> plan.entries().stream())
+            .takeWhile(entry -> entry.actions().stream().noneMatch(Applier::needsMirror))
+            .toList();
+    if (entries.isEmpty()) {
+      stopped = next.isPresent() ? position : stopped;
+      return false;
+    }
+    observer.writing();
+    write(entries, window(), null);
+    return true;
+  }
+
+  private static boolean needsMirror(Plan.Action action) {
+    if (action instanceof Plan.Action.Fire fire) {
+      return fire.fence().hasSeed() || fire.fence().hasSettlement();
+    }
+    return action.rows() > 0 || (action.written().isPresent() && action.standsAlone());
   }
 
   /** Where the observer stops an entry, those before it are applied, and it comes first next. */
@@ -227,15 +261,15 @@ public final class Applier {
       List<Plan.Entry> behind, WriterWindow writers, @Nullable PreparedMigration migration) {
     Batch batch;
     writers.mark();
-    moves.begin(store.state().position());
+
     try {
       batch = transact(echoes.next(), behind, writers, migration);
     } catch (WriteYieldedException e) {
-      moves.rollBack();
+
       window = writers.rollBack() ? window : null;
       throw e;
     } catch (RuntimeException e) {
-      moves.rollBack();
+
       window = null; // the transaction is rolled back: start again from what is stored
       throw e;
     } finally {
@@ -259,6 +293,14 @@ public final class Applier {
 
     /** A transaction is about to begin: whoever knows a better moment returns then. */
     default void writing() {}
+
+    /**
+     * The file still defers a row of this position, at the end of a transaction. That keeps the
+     * write lock for as long as the result is true, so that the pending writes are ordered.
+     */
+    default BooleanSupplier patienceFor(long position) {
+      return () -> false;
+    }
 
     /** Whether schema changes may be made now; until then nothing is applied. */
     default boolean mayFollow(List<OrderedSchema> changes) {
@@ -296,14 +338,16 @@ public final class Applier {
   public boolean install(SnapshotTarget file, Snapshot snapshot, boolean anew) {
     settleAll();
     ReplicaState mine = store.state();
-    long needed = fencing.snapshotNeeded().orElse(mine.position() + (anew ? 0 : 1));
+    boolean renews = anew || mirror.lack().isPresent();
+    long needed = fencing.snapshotNeeded().orElse(mine.position() + (renews ? 0 : 1));
     if (snapshot.state().position() < Math.max(needed, state().position())) {
       return false;
     }
+    boolean inDoubt = anew || mirror.divergesFrom(snapshot);
     mirror.install(
         snapshot,
-        anew,
-        () -> fencing.install(file, snapshot, () -> install(file, snapshot, mine, anew)));
+        inDoubt,
+        () -> fencing.install(file, snapshot, () -> install(file, snapshot, mine, inDoubt)));
     mirror.prepare();
     return true;
   }
@@ -315,7 +359,7 @@ public final class Applier {
     chunks.breakHolds();
     migrations.installed(theirs.position());
     window = null; // whatever comes of it, what is stored counts
-    moves = new RecentMoves();
+
     try (InstallTransaction tx = file.install(snapshot, observer::removing)) {
       new InstallRules(tx, writers, self, rules).install(mine, theirs, anew);
       tx.commit();
@@ -377,8 +421,13 @@ public final class Applier {
       fencing.check(tx, behind);
       behind.forEach(batch::apply);
       batch.finish();
-      if (migration == null && store.hasPendingRows() && !store.state().writers().mayWrite(self)) {
-        new LaterParts(planner, migrations, writers).addTo(batch, tx);
+      if (migration == null && store.hasPendingRows()) {
+        LaterEntries later = new LaterEntries(planner, migrations, writers, mirror);
+        if (!store.state().writers().mayWrite(self)) {
+          later.addParts(batch, tx);
+        } else if (!behind.isEmpty() && !new Plan(behind).standsAlone()) {
+          later.addPendingWrites(batch, tx, observer);
+        }
       }
       batch.askAboutRemovals(observer, migration == null ? List.of() : migration.finish());
       tx.commit();
@@ -396,7 +445,7 @@ public final class Applier {
     ReplicaState state = store.state();
     // The store's window begins later than this one when it has lost its writers.
     if (current == null || current.start() < state.windowStart()) {
-      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart(), moves);
+      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart());
       window = current;
     }
     return current;

@@ -4,6 +4,7 @@ import dev.marmot.node.replication.apply.Applier.Observer;
 import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ReplicaState;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -28,6 +30,7 @@ final class Batch {
   private final RowRules rowRules;
   private final WriterWindow writers;
   private final LargeApply large;
+  private final Phases phases;
   private final long windowStart;
   private final List<Consumer<Observer>> news = new ArrayList<>();
   private final Map<Integer, LastApplied> last = new HashMap<>();
@@ -39,6 +42,7 @@ final class Batch {
 
   Batch(ApplyTransaction tx, RowRules rowRules, WriterWindow writers, LargeApply large) {
     this.large = large;
+    this.phases = new Phases(tx, writers);
     this.tx = tx;
     this.rowRules = rowRules;
     this.writers = writers;
@@ -78,15 +82,9 @@ final class Batch {
           tx.forgetMoves(open.origin(), Long.MAX_VALUE);
         }
       } else if (action instanceof Action.BeginTerm begin) {
-        tx.writerTerm(begin.term());
+        phases.beginTerm(begin.term(), entry.index());
       } else if (action instanceof Action.Fire fire) {
-        rowRules.apply(fire.changes(), entry.index(), slot++);
-        if (fire.fence().hasPolicy()) {
-          tx.merging().orElseThrow().changePolicy(fire.fence().getPolicy());
-        } else if (fire.fence().hasSettings()) {
-          tx.changeSettings(fire.fence().getSettings());
-        }
-        note(fire.changes());
+        fire(fire, entry.index(), slot++);
         news.add(observer -> observer.fired(fire.fence(), entry.index()));
       } else if (action instanceof Action.ApplyParts parts) {
         large.apply(parts, entry.index(), tx, rowRules, writers, this::note);
@@ -98,8 +96,28 @@ final class Batch {
             forgetsRows ? new Placed(placed.changes().with(List.of()), List.of()) : placed;
         news.add(observer -> observer.applied(told));
       }
+      Optional<ChangeSet> migration = action.written().filter(it -> !it.schema().isEmpty());
+      if (migration.isPresent()) {
+        rowRules.enforceSchema(migration.get(), entry.index(), slot);
+      }
     }
     end(entry);
+  }
+
+  private void fire(Action.Fire fire, long position, int slot) {
+    Fence fence = fire.fence();
+    boolean seeds = fence.hasSeed() && phases.accepts(fence.getSeed());
+    rowRules.apply(fire.changes(), position, slot);
+    if (fence.hasPolicy()) {
+      phases.changePolicy(fence.getPolicy());
+    } else if (fence.hasSettings()) {
+      tx.changeSettings(fence.getSettings());
+    } else if (fence.hasSettlement()) {
+      rowRules.settle(fence.getSettlement(), position, slot);
+    } else if (seeds) {
+      phases.seed(position);
+    }
+    note(fire.changes());
   }
 
   /** The observer is told of further change sets without their rows. */

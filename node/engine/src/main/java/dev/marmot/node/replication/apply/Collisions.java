@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.RowWrites.Step;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
@@ -13,13 +12,11 @@ import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +36,8 @@ final class Collisions {
     REJECTED,
     /** It keeps unique values that another row of its change set has taken. */
     DISPLACED,
-    /** Another row had one of its values first, so {@link UniqueRepair} undoes it. */
-    LOST
+    /** Another row had one of its values first. Format 5 rejects it until a repair arrives. */
+    CONTESTED
   }
 
   private final ApplyTransaction tx;
@@ -51,25 +48,19 @@ final class Collisions {
   private final long position;
   private final int self;
   private final List<Conflict> removed = new ArrayList<>();
-  private final List<RowImage> left = new ArrayList<>();
+  private final List<Conflict> entries = new ArrayList<>();
   private boolean displaced;
   private @Nullable Map<Long, RowImage> claims;
 
   Collisions(
-      ApplyTransaction tx,
-      WriterWindow window,
-      ProtocolRules rules,
-      ChangeSet changes,
-      boolean own,
-      long position,
-      int self) {
+      ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying, int self) {
     this.self = self;
     this.tx = tx;
     this.window = window;
     this.rules = rules;
-    this.changes = changes;
-    this.own = own;
-    this.position = position;
+    this.changes = applying.changes();
+    this.own = applying.own();
+    this.position = applying.position();
   }
 
   /** Whether a stored row has left its table for an image of this change set. */
@@ -77,9 +68,9 @@ final class Collisions {
     return displaced;
   }
 
-  /** The stored and deferred rows that were displaced or orphaned so far. */
-  List<RowImage> left() {
-    return left;
+  /** The conflict entries of all rows that were removed so far. */
+  List<Conflict> entries() {
+    return entries;
   }
 
   /**
@@ -96,7 +87,17 @@ final class Collisions {
     if (own && !claims && losesToClaim(row, colliders)) {
       return Outcome.DISPLACED;
     }
-    boolean outdated = row.predatesConstraint(changes.origin(), changes.base());
+    Optional<MergeTarget> firstWins =
+        colliders.isEmpty()
+            ? Optional.empty()
+            : tx.merging().filter(it -> keepsFirstClaim(it, row));
+    if (firstWins.filter(MergeTarget::usesMirror).isPresent()
+        && !colliders.stream().allMatch(other -> isAboutToChange(other.image()))) {
+      return Outcome.CONTESTED;
+    }
+    boolean outdated =
+        row.predatesConstraint(changes.origin(), changes.base())
+            || firstWins.filter(it -> !it.isCopy() && !tx.hasOneWriter()).isPresent();
     if (outdated && colliders.stream().anyMatch(other -> other.pending().isEmpty())) {
       colliders.forEach(ReplicaRow::resend); // nodes that decide otherwise have displaced them
       return Outcome.REJECTED;
@@ -114,15 +115,16 @@ final class Collisions {
     }
     if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated && claims) {
       row.hiddenColliders().forEach(hidden -> displaceHidden(hidden, row.image()));
-      tx.merging()
-          .filter(target -> !own || window.hasUnseen(changes))
-          .ifPresent(
-              target ->
-                  target
-                      .rememberedColliders(row)
-                      .forEach(before -> displaceHidden(before, row.image())));
     }
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
+  }
+
+  /**
+   * Whether the row's table merges. It comes here under the rules of format 5, and where schema
+   * changes do not replicate, so that there is no mirror.
+   */
+  private boolean keepsFirstClaim(MergeTarget target, ReplicaRow row) {
+    return changes.undoable() && target.policyMerges(row.image().table());
   }
 
   /** An unsent row of a deposed primary yields to what its successor has acknowledged. */
@@ -137,63 +139,6 @@ final class Collisions {
     return deposed;
   }
 
-  /** The same as {@link #resolve} where the first claim wins: no other row is removed. */
-  Outcome contest(Step step, UniqueRepair undo) {
-    ReplicaRow row = step.row();
-    MergeTarget target = tx.merging().orElseThrow();
-    Outcome outcome = Outcome.FREE;
-    for (ReplicaRow other :
-        step.pending() || step.unchanged() ? List.<ReplicaRow>of() : row.colliders()) {
-      if (other.pending().isEmpty() && !own && isAboutToChange(other.image())) {
-        displace(other, row.image());
-      } else if ((own && !step.claims() && claim(other).isPresent())
-          || undo.waits(row)
-          || (other.pending().isPresent() && !cameFirst(other, row, target))) {
-        outcome = Outcome.BLOCKED;
-      } else if (target.isCopy()) {
-        row.hold(changes.origin(), Held.CONTESTED);
-        return Outcome.LOST;
-      } else {
-        undo.lost(row.image(), other.image());
-        return Outcome.LOST;
-      }
-    }
-    if (!step.claims() || target.isCopy()) {
-      return outcome;
-    }
-    boolean lost =
-        own
-            ? (!row.image().isRepair() || !row.parkedColliders().isEmpty())
-                && undo.lostOwn(step, this::isAboutToChange)
-            : losesToDeferred(step, undo);
-    return lost ? Outcome.LOST : outcome;
-  }
-
-  private boolean losesToDeferred(Step step, UniqueRepair undo) {
-    if (step.pending() || undo.waits(step.row())) {
-      return false;
-    }
-    Optional<RowImage> first =
-        step.row().parkedColliders().stream()
-            .map(parked -> tx.row(parked.image()).image())
-            .filter(it -> !isAboutToChange(it) && !undo.keepsValues(step.row().image()))
-            .findFirst();
-    first.ifPresent(winner -> undo.lost(step.row().image(), winner));
-    return first.isPresent();
-  }
-
-  /**
-   * Whether a pending row's value is no new claim. Of two repairs the one that is ordered first
-   * stays: otherwise their nodes would undo each other's for ever.
-   */
-  private boolean cameFirst(ReplicaRow pending, ReplicaRow row, MergeTarget target) {
-    boolean meetsRepair =
-        target.isRepair(pending) && !own && claim(row).filter(RowImage::isRepair).isPresent();
-    return (target.isRepair(pending) && !meetsRepair)
-        || Stream.concat(row.hiddenColliders().stream(), target.rememberedColliders(row).stream())
-            .anyMatch(ordered -> ordered.keyHash() == pending.image().keyHash());
-  }
-
   /** Rows that claim are written last, but the origin's file has them already. */
   private boolean losesToClaim(ReplicaRow row, List<ReplicaRow> colliders) {
     Optional<RowImage> claim =
@@ -203,22 +148,10 @@ final class Collisions {
             .findFirst();
     if (claim.isPresent()) {
       displaced(row.image(), claim.get());
-      left.add(row.image());
+
       row.delete();
     }
     return claim.isPresent();
-  }
-
-  /**
-   * Whether the change set gives one of the row's unique values to another, and not as a repair.
-   */
-  boolean isClaimedByApplication(ReplicaRow row) {
-    try {
-      return row.colliders().stream()
-          .anyMatch(other -> claim(other).filter(it -> !it.isRepair()).isPresent());
-    } catch (RowRefusedException e) {
-      return false; // the write meets the same refusal, and holds the row
-    }
   }
 
   private Optional<RowImage> claim(ReplicaRow row) {
@@ -242,7 +175,6 @@ final class Collisions {
     boolean waits = !own && isAboutToChange(collider.image());
     if (!waits) {
       displaced(collider.image(), winner);
-      left.add(collider.image());
     }
     collider.delete();
     if (waits) {
@@ -253,7 +185,7 @@ final class Collisions {
 
   private void displaceParked(Parked parked, RowImage winner) {
     displaced(parked.image(), winner);
-    left.add(tx.row(parked.image()).image());
+
     tx.unpark(parked);
     tx.row(parked.image()).displaced();
   }
@@ -263,12 +195,7 @@ final class Collisions {
       displaced(hidden, winner);
     }
     ReplicaRow row = tx.row(hidden.keyOnly());
-    Optional<MergeTarget> merging =
-        tx.merging().filter(target -> target.merges(row.image().table()));
-    Optional<RowImage> seen = merging.flatMap(target -> target.seen(row));
     row.hide();
-    merging.ifPresent(target -> row.skip());
-    seen.ifPresent(image -> merging.orElseThrow().keepSeen(row, image));
   }
 
   /**
@@ -280,14 +207,8 @@ final class Collisions {
         && (!window.isUnseen(changes, row, rules) || window.forgotten(changes, row).isPresent());
   }
 
-  /** The entry names the winner if that takes over the loser's children. */
   private void displaced(RowImage image, RowImage winner) {
-    boolean passes =
-        tx.merging().filter(target -> target.foreignKeys().passChildren(image, winner)).isPresent();
-    remove(
-        conflict(
-            image, Reason.DISPLACED, passes ? Optional.of(winner.keyOnly()) : Optional.empty()),
-        isNew(image, winner));
+    remove(conflict(image), isNew(image, winner));
   }
 
   /** Only tables that merge record inserts. In others, what yields to a new row counts as new. */
@@ -300,7 +221,7 @@ final class Collisions {
 
   /** Logs a row that goes with the row that it references. */
   void orphaned(RowImage image, int writer, boolean isNew) {
-    left.add(image);
+
     remove(orphan(image, writer), isNew);
   }
 
@@ -317,6 +238,7 @@ final class Collisions {
 
   private void remove(Conflict conflict, boolean isNew) {
     tx.conflict(conflict);
+    entries.add(conflict);
     if (!isNew) {
       removed.add(conflict);
     }
@@ -328,20 +250,18 @@ final class Collisions {
   }
 
   /** The window knows the writer of the losing row on every node. */
-  private Conflict conflict(RowImage image, Reason reason, Optional<RowImage> now) {
+  private Conflict conflict(RowImage image) {
     WriterEntry writer = window.lastWriter(image.keyHash(), changes.origin(), changes.file());
     return new Conflict(
         image.plain(),
         writer == null ? 0 : writer.origin(),
         changes.origin(),
         position,
-        reason,
-        now);
+        Reason.DISPLACED);
   }
 
   /** Logs a pending row, in place of an older version that has lost in the same way. */
-  void lost(RowImage image, int loser, Reason reason) {
-    Conflict entry = new Conflict(image.content(), loser, changes.origin(), position, reason);
-    tx.merging().ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
+  void lost(RowImage image, Reason reason) {
+    Resends.logLost(tx, new Conflict(image.content(), self, changes.origin(), position, reason));
   }
 }

@@ -1,82 +1,150 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.Edit;
-import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rows of a {@linkplain ChangeSet#decided decided} change set in tables that merge: a mirror
- * decides about them, and the application's file follows (docs/internals/deciding.md). Confined to
- * that change set.
+ * The rows of one change set in tables that merge: a mirror decides about them, and the
+ * application's file follows (docs/internals/merging.md). Confined to that change set.
  */
 final class DecidedRows {
   private final ApplyTransaction tx;
-  private final MergeTarget target;
   private final WriterWindow window;
   private final Applying applying;
+  private final boolean mirrored;
   private final List<RowImage> rows = new ArrayList<>();
-  private final Map<String, Boolean> merges = new HashMap<>();
+  private final Map<String, Boolean> tables = new HashMap<>();
   private Decision decision = Decision.NONE;
+
+  /** By key hash, what the file gets under a key that was pending only for a resend. */
+  private final Map<Long, RowImage> overridden = new HashMap<>();
 
   DecidedRows(ApplyTransaction tx, WriterWindow window, Applying applying) {
     this.tx = tx;
-    this.target = tx.merging().orElseThrow();
     this.window = window;
     this.applying = applying;
+    this.mirrored = tx.merging().filter(MergeTarget::usesMirror).isPresent();
+  }
+
+  private MergeTarget target() {
+    return tx.merging().orElseThrow();
   }
 
   /** Whether its origin may have missed an ordered row. If not, all its rows stay as they are. */
   static boolean isContended(ChangeSet changes, WriterWindow window) {
     return window.hasUnseen(changes)
-        || changes.deferred().getSinceCount() > 0
+        || changes.shownOfAll() < changes.base()
         || changes.rows().stream().anyMatch(RowImage::over);
   }
 
-  /** False if the last writer's row wins in its table. */
+  /** False if the last writer's row wins in its table. A primary resends rows for their rowids. */
   boolean add(RowImage row) {
-    boolean taken =
-        (row.edit().kind() != Edit.Kind.NONE || target.policyMerges(row.table()))
-            && merges.computeIfAbsent(row.table(), table -> target.groups(tx.row(row)).isPresent());
-    return taken && rows.add(row);
+    if (!mirrored
+        || (row.edit().kind() == Edit.Kind.NONE
+            && (!target().merges(row.table()) || (row.resent() && tx.hasOneWriter())))) {
+      return false;
+    }
+    Boolean known = tables.get(row.table());
+    if (known == null) {
+      known = target().groups(tx.row(row)).isPresent();
+      tables.put(row.table(), known);
+    }
+    return known && rows.add(row);
   }
 
   /** Call before the change set enters the writer window. */
-  void decide(ProtocolRules rules) {
+  void decide(ProtocolRules rules, Resends resends) {
     ChangeSet changes = applying.changes();
-    boolean contended = !rows.isEmpty() && isContended(changes, window);
-    if (target.isCopy()) {
-      decision = new Decider(tx, window, rules, applying, contended).decide(rows);
-      target.decisions().keep(applying.position(), changes.id().number(), decision);
+    if (!mirrored || changes.rows().isEmpty()) {
+      return;
+    }
+    boolean former = !target().phase().isDecided();
+    boolean contended = isContended(changes, window);
+    if (former) {
+      take(changes.id().number(), () -> new FormerRules(tx, window, rules, applying).decide(rows));
+    } else if (contended || target().isCopy()) {
+      take(changes.id().number(), () -> decide(rules, contended));
+    }
+    if (!target().isCopy() && !applying.own()) {
+      meetUnseenWrites(new RowStates(tx, window, rules, applying), resends);
+    }
+  }
+
+  /** The local row under a key may hold a write that no trigger has seen. */
+  private void meetUnseenWrites(RowStates states, Resends resends) {
+    Set<Long> ineffective = keys(decision.kept());
+    for (RowImage image : rows) {
+      ReplicaRow row = tx.row(image);
+      if (ineffective.contains(image.keyHash())) {
+        continue;
+      }
+      if (row.pending().isEmpty()) {
+        resends.noteUnseenDelete(row, applying);
+      } else {
+        RowState.Race race = states.race(image, row);
+        RowImage winner = resends.override(row, race, applying).image();
+        if (row.pending().isEmpty()) {
+          overridden.put(image.keyHash(), Resolver.isMerged(winner, race) ? merged(row) : winner);
+        }
+      }
+    }
+  }
+
+  /** A concurrent patch is applied to the local row, which is then resent. */
+  private static RowImage merged(ReplicaRow row) {
+    return RowPatches.apply(row.stored().orElse(row.image().keyOnly()), row.image());
+  }
+
+  private Decision decide(ProtocolRules rules, boolean contended) {
+    new EarlierValues(tx).keep(applying, rows);
+    List<RowImage> left = contended ? rows : new PlainWrites(tx).inMirror(rows, applying);
+    return left.isEmpty()
+        ? Decision.NONE
+        : new Decider(tx, window, rules, applying, contended).decide(left);
+  }
+
+  /** In place of rows, takes one of the decisions that an entry needs apart from them. */
+  void correct(int step, Supplier<Decision> decider) {
+    if (mirrored && target().phase().isDecided()) {
+      take(-1L - step, decider);
+    }
+  }
+
+  private void take(long number, Supplier<Decision> decider) {
+    DecisionLog log = target().decisions();
+    if (target().isCopy()) {
+      decision = decider.get();
+      log.keep(applying.position(), number, decision);
     } else {
-      decision =
-          contended
-              ? target.decisions().find(applying.position(), changes.id().number())
-              : Decision.NONE;
+      decision = log.find(applying.position(), number);
     }
     decision.conflicts().forEach(this::log);
-    decision.notUndone().forEach(target::notUndone);
+    decision.notUndone().forEach(target()::notUndone);
   }
 
   /** Call after that, so that the window names the writers that a local row loses to. */
   void follow(int self) {
-    if (!target.isCopy()) {
-      new Follower(tx, window, self).follow(applying, rows, decision);
+    if (mirrored && !target().isCopy() && (!rows.isEmpty() || decision.changesRows())) {
+      new Follower(tx, window, self).follow(applying, rows, decision, overridden);
     }
   }
 
@@ -88,31 +156,46 @@ final class DecidedRows {
     } else if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
       tx.conflict(entry);
     } else {
-      target.replaceConflict(entry);
+      target().replaceConflict(entry);
     }
   }
 
-  /** The rows as they were sent, without those that have had no effect. */
-  List<RowImage> effective() {
-    Set<Long> others = keys(Stream.concat(decision.kept().stream(), decision.derived().stream()));
-    return others.isEmpty()
-        ? rows
-        : rows.stream().filter(it -> !others.contains(it.keyHash())).toList();
+  /**
+   * These and its own rows as they were sent, without those that have had no effect. The others
+   * count too, since the file may lack a table that the mirror has.
+   */
+  List<RowImage> effective(List<RowImage> others) {
+    List<RowImage> all = joined(others, rows);
+    if (!decision.changesRows()) {
+      return all;
+    }
+    Set<Long> without = keys(joined(decision.kept(), corrections()));
+    return all.stream().filter(it -> !without.contains(it.keyHash())).toList();
   }
 
-  /** The ordered rows that have changed. */
-  List<RowImage> ordered() {
-    Set<Long> merged = keys(decision.merged().stream());
-    return Stream.of(
-            effective().stream().filter(it -> !merged.contains(it.keyHash())),
-            decision.merged().stream(),
-            decision.derived().stream())
-        .flatMap(it -> it)
-        .toList();
+  /** The rules of format 5 leave no trace of a displaced row in the writer window. */
+  private List<RowImage> corrections() {
+    return target().phase().isDecided() ? decision.derived() : List.of();
   }
 
-  private static Set<Long> keys(Stream<RowImage> images) {
-    return images.map(RowImage::keyHash).collect(Collectors.toSet());
+  /** These, the ordered rows under its own keys, and those that a constraint has changed. */
+  List<RowImage> ordered(List<RowImage> others) {
+    if (!decision.changesRows()) {
+      return joined(others, rows);
+    }
+    List<RowImage> decided = joined(joined(decision.merged(), decision.kept()), decision.derived());
+    Set<Long> without = keys(decided);
+    return joined(
+        joined(others, decided),
+        rows.stream().filter(it -> !without.contains(it.keyHash())).toList());
+  }
+
+  private static List<RowImage> joined(List<RowImage> first, List<RowImage> second) {
+    return first.isEmpty() ? second : Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private static Set<Long> keys(List<RowImage> images) {
+    return images.stream().map(RowImage::keyHash).collect(Collectors.toSet());
   }
 
   /**
@@ -120,9 +203,10 @@ final class DecidedRows {
    * for each correction, so that the origin's next change sets count as contended.
    */
   List<WriterEntry> writers(int slot) {
-    ChangeSet mirror = new ChangeSet(new ChangeSetId(0, 0, 0), 0, LogRow.NONE, 0, -1, List.of());
-    return decision.changesRows()
-        ? WriterWindow.entries(mirror, decision.derived(), applying.position(), slot)
+    long position = applying.position();
+    return decision.changesRows() && target().phase().isDecided()
+        ? WriterWindow.entries(
+            Applying.ofMirror(-1, position).changes(), decision.derived(), position, slot)
         : List.of();
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
 import dev.marmot.node.replication.apply.RowState.Race;
 import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -15,6 +16,7 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.SqliteValue;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,13 +31,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the rows of one change set to the mirror, so that all constraints hold afterwards
- * (docs/internals/deciding.md). The result is a function of the order log. Confined to that change
+ * (docs/internals/merging.md). The result is a function of the order log. Confined to that change
  * set.
  */
 final class Decider {
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final WriterWindow window;
+  private final ProtocolRules rules;
   private final Applying applying;
   private final boolean contended;
   private final RowStates states;
@@ -60,6 +63,7 @@ final class Decider {
     this.tx = tx;
     this.target = tx.merging().orElseThrow();
     this.window = window;
+    this.rules = rules;
     this.applying = applying;
     this.contended = contended;
     this.states = new RowStates(tx, window, rules, applying);
@@ -136,6 +140,14 @@ final class Decider {
     }
   }
 
+  /** The mirror's row or tombstone under a key. A rejected row counts. */
+  static RowImage ordered(ApplyTransaction tx, ReplicaRow row) {
+    return row.held()
+        .map(it -> tx.row(it.image()).image().content())
+        .or(row::stored)
+        .orElse(row.image().keyOnly());
+  }
+
   /** The part of an image by which the former row leaves its key. */
   private static RowImage delete(RowImage row) {
     return row.tombstone() ? row : row.keyOnly().edited(Edit.DELETE, row.over());
@@ -150,21 +162,27 @@ final class Decider {
   private Resolution resolve(RowImage image) {
     ReplicaRow row = tx.row(image);
     RowImage written = row.image();
-    RowImage ordered =
-        row.held()
-            .map(it -> tx.row(it.image()).image().content())
-            .or(row::stored)
-            .orElse(written.keyOnly());
+    RowImage ordered = ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
     // Also where no other node has written it: the mirror may have undone the origin's last write.
     if (contended
         && written.edit().isPatch()
         && ordered.values().size() == (ordered.tombstone() ? 0 : ordered.shape().columns().size())
-        && (written.tombstone() || !RowPatches.before(written).sameContent(ordered))) {
+        && (written.tombstone() || !isBasedOn(written, ordered))) {
       race = new Race(true, race.overwrites(), race.writer(), race.replacer());
     }
-    RowState key = new RowState(race, ordered, null);
+    RowState key = new RowState(race, ordered);
     return resolver.resolve(written, key, states.checks(row, key));
+  }
+
+  /** Without a before-image, only the former values of the counters are known. */
+  private static boolean isBasedOn(RowImage patch, RowImage ordered) {
+    if (patch.edit().hasBeforeImage() || ordered.tombstone()) {
+      return RowPatches.before(patch).sameContent(ordered);
+    }
+    List<SqliteValue> values = RowPatches.valuesFor(ordered, patch);
+    return patch.edit().former().stream()
+        .allMatch(it -> !it.counter() || it.value().equals(values.get(it.column())));
   }
 
   /** The same for an update or delete, whose row the mirror may have put under another key. */
@@ -187,8 +205,7 @@ final class Decider {
     }
     outcomes.ignored(one);
     RowImage moved = tx.under(one.sent(), there.get().key());
-    RowState key =
-        new RowState(new Race(true, false, window.originOf(moved), null), there.get(), null);
+    RowState key = new RowState(new Race(true, false, window.originOf(moved), null), there.get());
     return resolver.resolve(moved, key, states.checks(tx.row(moved), key));
   }
 
@@ -211,7 +228,7 @@ final class Decider {
     WriterEntry mirror =
         new WriterEntry(applying.position(), WriterEntry.Sort.DELETED.in(0), 0, 0, new long[0]);
     Race race = new Race(true, false, 0, mirror);
-    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one), null), null);
+    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one)), null);
   }
 
   /** How the row that an update or delete means has left its key; empty if it has not. */
@@ -344,7 +361,7 @@ final class Decider {
     Change change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
-      draft.displace(change, window.originOf(first.get()), first);
+      draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
     } else if (gone.filter(history::isRemoved).isPresent()) {
       draft.displace(change, 0, Optional.empty());
     } else if (left.effect() == Effect.DROPPED) {
@@ -384,7 +401,7 @@ final class Decider {
     }
     Change earlier = draft.of(occupant);
     if (back.isEmpty()) {
-      draft.replaced(earlier, !Orphans.displaces(image));
+      draft.replaced(earlier, !(Orphans.displaces(image) && rules.keep(Rule.ORPHANS_LEAVE)));
     }
     draft.setFor(
         insert,

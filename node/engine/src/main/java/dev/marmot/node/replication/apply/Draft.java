@@ -247,9 +247,9 @@ final class Draft {
         lost, loser, winner == loser ? 0 : winner, applying.position(), reason, now);
   }
 
-  /** An old row cannot return to its parent. */
-  void warn(Change change) {
-    notUndone.put(change, entry(change, change.former(), Reason.ORPHANED, 0, Optional.empty()));
+  /** An old row cannot return to its parent, or to valid values. */
+  void warn(Change change, Reason reason) {
+    notUndone.put(change, entry(change, change.former(), reason, 0, Optional.empty()));
   }
 
   List<Conflict> notUndone() {

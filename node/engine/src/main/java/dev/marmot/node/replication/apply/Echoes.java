@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.KeyHashMap;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
@@ -132,7 +133,7 @@ final class Echoes {
   private boolean changesRows(ChangeSet changes, WriterWindow window) {
     boolean others = changes.base() <= keptUntil || window.hasUnseen(changes);
     if ((outlook.keepsAside() && changes.hasEdits())
-        || (changes.decided() && DecidedRows.isContended(changes, window))) {
+        || outlook.mirrorPhase().filter(it -> needsMirror(it, changes, window)).isPresent()) {
       return true; // the ordered row under one of its keys may not be the one that it sent
     }
     return changes.rows().stream()
@@ -143,15 +144,23 @@ final class Echoes {
                     || (others && outlook.hasUniqueIndexes(row.table())));
   }
 
+  private static boolean needsMirror(MergePhase phase, ChangeSet changes, WriterWindow window) {
+    return DecidedRows.isContended(changes, window)
+        || Phases.switches(phase, changes)
+        || Phases.endsMerging(phase, changes, window);
+  }
+
   /**
-   * Where a row belongs whose key SQLite chose must be the same on all nodes. So it counts what the
-   * window will have forgotten by then, too.
+   * Where a row belongs whose key SQLite chose must be the same on all nodes, and so must be
+   * whether the mirror has anything to decide. So it counts what the window will have forgotten by
+   * then, too.
    *
    * @param unwritten rows that come into the window before
    */
   private boolean movesRows(ChangeSet changes, WriterWindow window, int unwritten) {
     return (outlook.remembersMoves(self) && !changes.rows().isEmpty())
-        || (changes.rows().stream().anyMatch(RowImage::movable)
+        || ((outlook.mirrorPhase().isPresent()
+                || changes.rows().stream().anyMatch(RowImage::movable))
             && !window.keepsBehind(changes.base(), unwritten));
   }
 

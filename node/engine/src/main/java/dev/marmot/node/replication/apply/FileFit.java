@@ -16,6 +16,8 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +41,8 @@ final class FileFit implements Fit.Rules {
   private final Vacancies vacancies;
   private final Map<Long, Key> keys = new LinkedHashMap<>();
   private final Set<Change> refused = new HashSet<>();
+  private final Set<String> refusedTables = new HashSet<>();
+  private final Map<String, Boolean> differing = new HashMap<>();
 
   /**
    * @param row with the ordered image
@@ -68,8 +72,11 @@ final class FileFit implements Fit.Rules {
   }
 
   void write(Collection<RowImage> ordered) {
-    ordered.forEach(image -> keys.put(image.keyHash(), plan(tx.row(image))));
-    boolean mayDefer = target.hasPendingKeys() || !target.deferrals().keys().isEmpty();
+    ordered.stream()
+        .map(tx::row)
+        .sorted(Comparator.comparing(ReplicaRow::isWrittenLast))
+        .forEach(row -> keys.put(row.image().keyHash(), plan(row)));
+    boolean mayDefer = target.hasPendingKeys() || target.deferrals().mayExist();
     List<Key> moved =
         keys.values().stream().filter(it -> !it.ordered().edit().newKey().isEmpty()).toList();
     moved.forEach(this::keepTogether);
@@ -88,11 +95,11 @@ final class FileFit implements Fit.Rules {
     boolean replaces = row.image().edit().replaces();
     Change.Source source = replaces ? Change.Source.REPLACEMENT : Change.Source.WRITE;
     if (row.pending().isEmpty()) {
-      return new Key(
-          row,
-          Optional.of(local),
-          Optional.of(fit.add(new Change(local, ordered, source))),
-          ordered);
+      Change change = fit.add(new Change(local, ordered, source));
+      if (target.mayCheckDifferently(row) && target.violatesCheck(row)) {
+        refuse(change); // until the mirror has this node's new constraint
+      }
+      return new Key(row, Optional.of(local), Optional.of(change), ordered);
     }
     Optional<RowImage> seen = target.seen(row);
     Key waiting = new Key(row, seen, Optional.empty(), ordered);
@@ -104,7 +111,7 @@ final class FileFit implements Fit.Rules {
             : local.values().size() < local.shape().columns().size())) {
       return waiting;
     }
-    if (RowState.Local.of(target, row, seen).inserts()) {
+    if (inserts(row, seen)) {
       // So the local row neither patches nor deletes the other one.
       return replaces
           ? new Key(row, Optional.of(ordered.keyOnly()), Optional.empty(), ordered)
@@ -114,6 +121,13 @@ final class FileFit implements Fit.Rules {
       return new Key(row, seen, Optional.of(fit.add(new Change(local, ordered, source))), ordered);
     }
     return seen.flatMap(it -> rebase(row, it, local)).orElse(waiting);
+  }
+
+  /** Whether the pending writes create a row, which has nothing to do with the ordered one. */
+  private boolean inserts(ReplicaRow row, Optional<RowImage> seen) {
+    boolean existed = seen.filter(it -> !it.tombstone()).isPresent();
+    return (seen.isPresent() && !existed && row.stored().isPresent())
+        || target.mayInsert(row, existed);
   }
 
   private Optional<Key> rebase(ReplicaRow row, RowImage seen, RowImage local) {
@@ -163,6 +177,7 @@ final class FileFit implements Fit.Rules {
   private boolean refuse(Change change) {
     boolean first = refused.add(change);
     if (first) {
+      refusedTables.add(change.former().table());
       fit.set(change, change.former());
     }
     return first;
@@ -195,6 +210,14 @@ final class FileFit implements Fit.Rules {
       return row.pending().isPresent() || target.deferrals().contains(row);
     }
     return !isTaken(here) || (row.pending().isPresent() && !here.ordered().edit().replaces());
+  }
+
+  /** The same for any key of a table, apart from the changes that are refused from now on. */
+  private boolean mayDiffer(String table) {
+    return target.hasPendingKeys(table)
+        || Stream.concat(
+                target.deferrals().keys().stream(), keys.values().stream().map(Key::ordered))
+            .anyMatch(it -> it.table().equals(table) && mayDiffer(it));
   }
 
   /** Empty if it is not known. */
@@ -247,11 +270,8 @@ final class FileFit implements Fit.Rules {
           .map(key -> !mayDiffer(key))
           .orElseGet(
               () ->
-                  !target.hasPendingKeys(table)
-                      && Stream.concat(
-                              target.deferrals().keys().stream(),
-                              keys.values().stream().map(Key::ordered))
-                          .noneMatch(it -> it.table().equals(table) && mayDiffer(it)));
+                  !refusedTables.contains(table)
+                      && !differing.computeIfAbsent(table, this::mayDiffer));
     }
     ReplicaRow row = tx.row(parent.get());
     return !mayDiffer(parent.get())
@@ -268,6 +288,10 @@ final class FileFit implements Fit.Rules {
       row.unhide();
       row.unskip();
       target.deferrals().remove(row);
+      if (row.isConvertedAhead()
+          && !key.change().orElseThrow().row().sameContent(key.seen().orElseThrow())) {
+        row.resend();
+      }
       return;
     }
     boolean replaces = key.ordered().edit().replaces();
@@ -279,16 +303,13 @@ final class FileFit implements Fit.Rules {
     target.deferrals().shadow(taken ? tx.row(key.ordered().content()) : row, seen);
     // A pending write can hide a reference, which the mirror must not take for one that was seen.
     boolean hides =
-        isRelated(row.image().table()) && seen.filter(it -> Change.same(it, row.image())).isEmpty();
+        constraints.isRelated(row.image().table())
+            && seen.filter(it -> Change.same(it, row.image())).isEmpty();
     if (hides || (!taken && (replaces || key.change().isPresent()))) {
       target.deferrals().add(row, position);
     } else {
       target.deferrals().remove(row);
     }
-  }
-
-  private boolean isRelated(String table) {
-    return !constraints.from(table).isEmpty() || !constraints.to(table).isEmpty();
   }
 
   /** The mirror logs the versions that were sent; no other node knows this one. */

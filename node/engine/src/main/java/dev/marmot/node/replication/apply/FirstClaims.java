@@ -5,6 +5,7 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Constraints.Collision;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore;
@@ -14,7 +15,7 @@ import java.util.Optional;
 
 /**
  * In the mirror, the row that had a key or a UNIQUE value first keeps it
- * (docs/internals/deciding.md#unique-values). Confined to one change set.
+ * (docs/internals/merging.md#unique-values). Confined to one change set.
  *
  * @param contended false if its origin had seen all ordered rows
  */
@@ -31,7 +32,7 @@ record FirstClaims(
       draft.fit().enqueue(change);
     } else if (!contended || !change.claims(collision)) {
       draft.fit().hold(change, Held.CONTESTED);
-    } else if (change.isNew()) {
+    } else if (change.isNew() || !tx.merging().orElseThrow().keeps(MergeRule.FIRST_CLAIM_WINS)) {
       draft.displace(change, window.originOf(other), survivor(change.row(), other));
     } else {
       boolean key = Collections.disjoint(collision.columns(), change.columns());
@@ -49,7 +50,8 @@ record FirstClaims(
                 || writer.file() == changes.file()));
   }
 
-  private Optional<RowImage> survivor(RowImage lost, RowImage winner) {
+  /** The key of the row that gets the children, and perhaps the counters, of a removed one. */
+  Optional<RowImage> survivor(RowImage lost, RowImage winner) {
     MergeTarget target = tx.merging().orElseThrow();
     if (target.upserts(lost.table())
         && draft.absorb(lost.edited(draft.groups(lost).upsert(lost.values()), false), winner)) {

@@ -21,9 +21,8 @@ import java.util.Set;
 
 /**
  * Writes as much of a set of changes as keys and UNIQUE indexes allow
- * (docs/internals/deciding.md#unique-values). The former rows fit together, and a change only
- * yields towards its former row, so this ends without removing one. Confined to one apply
- * transaction.
+ * (docs/internals/merging.md#unique-values). The former rows fit together, and a change only yields
+ * towards its former row, so this ends without removing one. Confined to one apply transaction.
  */
 final class Fit {
   /**

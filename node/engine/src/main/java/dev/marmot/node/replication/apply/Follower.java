@@ -2,7 +2,9 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.Deferrals;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
@@ -14,49 +16,109 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives the application's file the rows that the mirror has decided, each under the pending writes
- * of its key (docs/internals/deciding.md#the-file-follows). Confined to one apply transaction.
+ * of its key (docs/internals/merging.md#the-file-follows). Confined to one apply transaction.
  *
  * <p>An ordered row that the file has not taken is shadowed. Its edit says whether it {@linkplain
  * Edit#replaces replaces} the local row; it is also {@linkplain RowImage#over over} if that was
  * this node's own insert, which has lost.
  */
 record Follower(ApplyTransaction tx, WriterWindow window, int self) {
+  /** So many are tried again in every transaction. */
+  private static final int FEW_DEFERRED = 16;
+
+  /** More are tried after so many applied rows for each, which bounds their share of the work. */
+  private static final int ROWS_PER_RETRY = 4;
+
   private MergeTarget target() {
     return tx.merging().orElseThrow();
   }
 
-  /** Call after {@link MergeTarget#ownApplied}. */
-  void follow(Applying applying, List<RowImage> sent, Decision decision) {
+  /**
+   * Call after {@link MergeTarget#ownApplied}.
+   *
+   * @param overridden by key hash, rows that take the place of the ordered ones and are resent
+   */
+  void follow(
+      Applying applying, List<RowImage> sent, Decision decision, Map<Long, RowImage> overridden) {
     Map<Long, RowImage> merged = byKey(decision.merged());
     Map<Long, RowImage> kept = byKey(decision.kept());
     Map<Long, RowImage> derived = byKey(decision.derived());
-    List<RowImage> ordered = new ArrayList<>(sent.size());
+    boolean undisturbed = !target().hasPendingKeys() && !target().deferrals().mayExist();
+    List<ReplicaRow> plain = new ArrayList<>();
+    List<RowImage> ordered = new ArrayList<>();
     for (RowImage image : sent) {
       long key = image.keyHash();
       RowImage now = derived.remove(key);
       RowImage unchanged = kept.get(key);
       if (now == null && unchanged != null) {
-        now = applying.own() ? ineffective(image, unchanged) : null;
+        now = applying.own() ? ineffective(image, unchanged) : untaken(unchanged);
       } else if (now == null) {
-        now = merged.getOrDefault(key, image);
+        now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
+        ReplicaRow row = applying.own() ? null : tx.row(now);
+        if (row != null && isPlain(row, undisturbed)) {
+          plain.add(row);
+          continue;
+        }
         Edit edit = now.edit().replaces() ? now.edit() : image.edit();
         now = applying.own() ? now.content() : withReplacement(now.content(), edit);
       }
       if (now != null) {
-        arrive(tx.row(now), applying, applying.own() ? Optional.of(image) : Optional.empty())
-            .ifPresent(ordered::add);
+        arrive(tx.row(now), applying, Optional.of(image)).ifPresent(ordered::add);
       }
     }
     for (RowImage now : derived.values()) {
       arrive(tx.row(withReplacement(now.content(), now.edit())), applying, Optional.empty())
           .ifPresent(ordered::add);
     }
-    // The other key of a row that has changed its key may be deferred, too.
-    boolean meetsDeferred = ordered.stream().map(tx::row).anyMatch(target().deferrals()::contains);
-    write(meetsDeferred ? deferred() : List.of(), ordered, applying.position());
+    new PlainWrites(tx).write(plain, applying.changes().origin());
+    writeArrived(ordered, applying.position());
+  }
+
+  /** The other key of a row that has changed its key may be deferred, too. */
+  private void writeArrived(List<RowImage> ordered, long position) {
+    Deferrals deferrals = target().deferrals();
+    Predicate<RowImage> isDeferred = it -> deferrals.contains(tx.row(it));
+    boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
+    if (meetsDeferred && deferrals.count() > FEW_DEFERRED) {
+      ordered.removeIf(it -> isDeferred.test(it) && keepDeferred(tx.row(it)));
+      meetsDeferred = false;
+    }
+    write(meetsDeferred ? deferred() : List.of(), ordered, position);
+  }
+
+  /** Leaves the row to the next {@link #retry}, unless a pending row has to take it in. */
+  private boolean keepDeferred(ReplicaRow row) {
+    if (row.pending().isEmpty()) {
+      target().deferrals().shadow(row, Optional.of(row.stored().orElse(row.image().keyOnly())));
+    }
+    return row.pending().isEmpty();
+  }
+
+  /** Whether nothing in this file can keep another node's row out, or be kept out by it. */
+  private boolean isPlain(ReplicaRow row, boolean undisturbed) {
+    if (row.hasUniqueIndexes() || row.isWrittenLast() || target().isAlteredHere(row)) {
+      return false;
+    }
+    return undisturbed
+        || (row.pending().isEmpty()
+            && target().isUntouched(row)
+            && !target().deferrals().contains(row)
+            && row.image().edit().newKey().isEmpty()
+            && (row.image().inserted() || row.image().edit().kind() != Edit.Kind.INSERT)
+            && !target().constraints().isRelated(row.image().table()));
+  }
+
+  /** The mirror may have put a rejected row aside for the version that it had stored before. */
+  private @Nullable RowImage untaken(RowImage ordered) {
+    ReplicaRow row = tx.row(ordered);
+    return row.held().isPresent() || target().deferrals().contains(row)
+        ? withReplacement(ordered.content(), Edit.NONE)
+        : null;
   }
 
   private static Map<Long, RowImage> byKey(List<RowImage> rows) {
@@ -101,10 +163,11 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   /**
    * Settles the key, or else stores what its local row is based on.
    *
-   * @param own this node's write that is ordered now
+   * @param write the change set's row under the key
    * @return empty if the local row is still based on the ordered one
    */
-  private Optional<RowImage> arrive(ReplicaRow row, Applying applying, Optional<RowImage> own) {
+  private Optional<RowImage> arrive(ReplicaRow row, Applying applying, Optional<RowImage> write) {
+    Optional<RowImage> own = write.filter(it -> applying.own());
     RowImage ordered = row.image();
     OptionalLong newest = row.pending();
     row.unhold();
@@ -129,6 +192,16 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
             : untouched
                 ? sent.map(RowImage::content)
                 : afterOwn(row, sent.get(), applying.changes());
+    if (sent.isEmpty()) {
+      row.backfill();
+      // A row that does not say what was done to it may be another one, which the local row
+      // replaces.
+      boolean unedited = write.filter(it -> it.edit().kind() == Edit.Kind.NONE).isPresent();
+      seen =
+          unedited && !ordered.edit().replaces() && row.stored().isPresent()
+              ? Optional.of(ordered.keyOnly())
+              : seen.map(row::backfilled);
+    }
     target().deferrals().shadow(row, seen);
     return Optional.of(ordered);
   }
@@ -159,9 +232,37 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     target().deferrals().add(row, position);
   }
 
+  /**
+   * Call at the end of a transaction. Under a backlog, trying many keys after every few rows would
+   * take quadratic time.
+   */
+  void retryIfDue(int appliedRows) {
+    Deferrals deferrals = target().deferrals();
+    long count = deferrals.count();
+    if (deferrals.addApplied(appliedRows) >= ROWS_PER_RETRY * count
+        || (count <= FEW_DEFERRED && appliedRows > 0)
+        || !target().hasBacklog()) {
+      deferrals.retried();
+      retry(tx.state().position());
+    }
+  }
+
   /** Tries all deferred keys together, since they may only wait for each other. */
   void retry(long position) {
     write(deferred(), List.of(), position);
+    if (target().hasPendingKeys() || !target().phase().isDecided()) {
+      return;
+    }
+    // Nothing here is in their way, so the mirror has rejected them, too. The status shows that.
+    for (RowImage ordered : deferred()) {
+      ReplicaRow row = tx.row(ordered);
+      if (!target().isAlteredHere(row)) {
+        row.unhide();
+        row.unskip();
+        target().deferrals().remove(row);
+        row.hold(window.originOf(ordered), Held.CONTESTED);
+      }
+    }
   }
 
   private List<RowImage> deferred() {
@@ -173,7 +274,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     return ordered;
   }
 
-  private void write(List<RowImage> deferred, List<RowImage> arrived, long position) {
+  void write(List<RowImage> deferred, List<RowImage> arrived, long position) {
     Map<Long, RowImage> newest = byKey(deferred);
     newest.putAll(byKey(arrived));
     if (!newest.isEmpty()) {

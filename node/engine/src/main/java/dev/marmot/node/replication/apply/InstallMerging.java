@@ -3,56 +3,61 @@ package dev.marmot.node.replication.apply;
 import com.google.common.base.Suppliers;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.ForeignKeyChecks;
-import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
+import dev.marmot.sqlite.Constraints;
+import dev.marmot.sqlite.Constraints.Reference;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.InstallTransaction.Since;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowList;
+import dev.marmot.sqlite.SqliteValue;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Treats the rows of a snapshot as other nodes' writes under the pending keys of tables that merge
- * (docs/internals/merging.md#snapshots). Confined to one installation.
+ * Has the file follow a snapshot in the tables that merge (docs/internals/merging.md#snapshots).
+ * Most rows are replaced table by table. The {@link Follower} gets those under pending and deferred
+ * keys, and those that a constraint ties to them. Confined to one installation.
  */
 final class InstallMerging {
-  // What is known of a kept row.
-  private static final int HAS_BASE = 1;
-  private static final int INSERTS = 2;
-
   private static final int PAGE_ROWS = 1_000;
+
+  /** Tags a row whose image is what the local row is based on. */
+  private static final int HAS_BASE = 1;
 
   private final InstallTransaction install;
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final WriterWindow writers;
-  private final ForeignKeyRepair.Cause cause;
+  private final int self;
+  private final ReplicaState mine;
   private final LastApplied own;
-  private final EarlierVersions earlier;
-  private final InstallKeyChanges keys;
 
-  /** For each pending key that another node has written, what its local row is based on. */
-  private final RowList kept;
+  /** The keys whose rows in the snapshot the follower gets. */
+  private final RowList followed;
 
-  private final RowList parents;
-  private final RowList children;
+  /** The keys whose local rows may stay. */
+  private final RowList local;
 
   /** Local rows whose resends were cancelled; they may hold writes that no trigger saw. */
   private final List<RowImage> overridden = new ArrayList<>();
-
-  private Set<List<Long>> formerOrphans = Set.of();
 
   /**
    * @param writers the writer window of the snapshot
@@ -60,182 +65,184 @@ final class InstallMerging {
    */
   InstallMerging(
       InstallTransaction install,
-      ApplyTransaction tx,
       WriterWindow writers,
-      ForeignKeyRepair.Cause cause,
+      int self,
+      ReplicaState mine,
       LastApplied own) {
     this.install = install;
-    this.tx = tx;
+    this.tx = install.rows().orElseThrow();
     this.target = tx.merging().orElseThrow();
     this.writers = writers;
-    this.cause = cause;
+    this.self = self;
+    this.mine = mine;
     this.own = own;
-    this.kept = install.newList();
-    this.parents = install.newList();
-    this.children = install.newList();
-    this.earlier = new EarlierVersions(tx, writers, cause);
-    this.keys = new InstallKeyChanges(tx, writers, cause);
+    this.followed = install.newList();
+    this.local = install.newList();
   }
 
   /** Call first, unless the rows of this file are in doubt. */
   void keepUnseenWrites() {
-    if (writers.start() <= cause.base() + 1 && target.repairsYield()) {
+    if (writers.start() <= mine.position() + 1) {
       Supplier<Map<Long, Since>> writes =
-          Suppliers.memoize(() -> writers.writesAfter(cause.base()));
+          Suppliers.memoize(() -> writers.writesAfter(mine.position()));
       install.keepUnseenWrites(
-          cause.base(), hash -> writes.get().getOrDefault(hash, Since.UNWRITTEN));
-    }
-  }
-
-  /**
-   * Call while the keys of the own change sets in the snapshot are still pending. Their deletes may
-   * have orphaned moved rows, whose former parents only this file still has.
-   */
-  void beforeSettling() {
-    ForeignKeyChecks checks = target.foreignKeys();
-    if (checks.any()) {
-      install.forEachPending(key -> noteParent(install.local(key)));
-    }
-  }
-
-  private void noteParent(RowImage row) {
-    if (row.tombstone() && target.foreignKeys().isReferenced(row)) {
-      parents.add(row, 0);
+          mine.position(), hash -> writes.get().getOrDefault(hash, Since.UNWRITTEN));
     }
   }
 
   /**
    * Call for each pending key.
    *
-   * @param shadow stores what the snapshot has under the key, if another node may have written it
+   * @param shadow stores what the snapshot has under the key, if another node may have written it;
+   *     false if the key is no longer pending
    */
   void pending(PendingKey key, BooleanSupplier shadow) {
-    if (!target.merges(key.key().table())) {
+    ReplicaRow row = target.merges(key.key().table()) ? tx.row(install.local(key)) : null;
+    if (row == null || target.groups(row).isEmpty()) {
       var unused = shadow.getAsBoolean();
       return;
     }
-    ReplicaRow row = tx.row(install.local(key));
     Optional<RowImage> seen = target.seenAfter(row, own.maxSeq());
     target.ownApplied(own.maxSeq(), own.newest().seq());
-    RowState.Local local = RowState.Local.of(target, row, seen);
-    boolean untouched = target.isUntouched(row);
     if (!shadow.getAsBoolean()) {
       if (target.mayHaveUnseenWrites(row)) {
         row.stored().ifPresent(overridden::add);
       }
       return;
     }
-    if (row.image().tombstone()) {
-      noteParent(row.image());
-      if (seen.filter(RowImage::tombstone).isEmpty()) {
-        keys.note(row);
-      }
-    } else if (target.foreignKeys().any()) {
-      children.add(row.image().keyOnly(), 0);
+    RowImage image = row.image().keyOnly();
+    if (row.hasUniqueIndexes() || target.constraints().isRelated(image.table())) {
+      local.add(image, 0);
     }
-    if (untouched && target.isUntouched(row)) {
-      if (seen.isEmpty() || seen.get().tombstone() || !differs(key, row, seen.get())) {
-        return;
-      }
-      row.skip(); // it was displaced, or written before the window begins
+    // The mirror may also have undone this node's own write.
+    if (!target.isUntouched(row)
+        || seen.flatMap(it -> install.ordered(image).filter(now -> !Change.same(it, now)))
+            .isPresent()) {
+      followed.add(seen.orElse(image), seen.isPresent() ? HAS_BASE : 0);
     }
-    kept.add(
-        seen.orElse(row.image().keyOnly()),
-        (seen.isPresent() ? HAS_BASE : 0) | (local.inserts() ? INSERTS : 0));
-  }
-
-  private boolean differs(PendingKey key, ReplicaRow row, RowImage seen) {
-    install.hide(key);
-    boolean same =
-        row.hidden().map(hidden -> tx.row(hidden).image()).filter(seen::sameContent).isPresent();
-    if (same) {
-      row.unhide();
-    }
-    return !same;
   }
 
   /** Call before the other rows are replaced. */
   void before() {
-    // A displaced row stays here while it is pending, and may have got children meanwhile.
-    target.shadowedTombstones().forEach(this::noteParent);
-    if (target.foreignKeys().any()) {
-      StoredKeyChanges changed = new StoredKeyChanges(writers, target.foreignKeys(), cause.base());
-      parents.forEachPage(
-          PAGE_ROWS,
-          page -> {
-            for (RowImage child : target.foreignKeys().arrivingChildrenOf(page)) {
-              earlier.add(child);
-              changed
-                  .predecessor(child)
-                  .flatMap(key -> tx.row(key).stored())
-                  .ifPresent(before -> earlier.rekeyed(before, child));
-            }
-          });
+    Set<Long> found = new HashSet<>();
+    Deque<RowImage> next = new ArrayDeque<>();
+    Consumer<RowImage> follow =
+        key -> {
+          ReplicaRow row = tx.row(key);
+          if (row.pending().isEmpty() && differs(row) && found.add(key.keyHash())) {
+            install.keep(key);
+            followed.add(key.keyOnly(), 0);
+            next.add(key.keyOnly());
+          }
+        };
+    for (RowImage key : target.deferrals().keys()) {
+      ReplicaRow row = tx.row(key);
+      follow.accept(row.image());
+      if (row.pending().isEmpty() && !found.contains(key.keyHash())) {
+        target.deferrals().remove(row);
+      }
     }
-    formerOrphans = orphans().stream().map(InstallMerging::identity).collect(Collectors.toSet());
+    local.forEachPage(PAGE_ROWS, page -> forEachTied(page, follow));
+    while (!next.isEmpty()) {
+      List<RowImage> page = List.copyOf(next);
+      next.clear();
+      forEachTied(page, follow);
+    }
   }
 
-  /**
-   * The orphans in which a write of this node takes part; the others are being repaired by other
-   * nodes.
-   */
-  private List<Orphan> orphans() {
-    ForeignKeyChecks checks = target.foreignKeys();
-    if (!checks.any()) {
-      return List.of();
-    }
-    List<Orphan> found = new ArrayList<>();
-    parents.forEachPage(PAGE_ROWS, page -> found.addAll(checks.childrenOf(page)));
-    children.forEach(
-        (key, tag) -> found.addAll(checks.missingParentsOf(tx.row(key).stored().orElse(key))));
-    return found;
+  private boolean differs(ReplicaRow row) {
+    return install
+        .ordered(row.image())
+        .filter(it -> !Change.same(it, row.stored().orElse(it.keyOnly())))
+        .isPresent();
   }
 
-  private static List<Long> identity(Orphan orphan) {
-    return List.of(orphan.child().keyHash(), orphan.parent().keyHash());
+  /** The keys of the snapshot's rows that may not fit while these keep their local rows. */
+  private void forEachTied(List<RowImage> keys, Consumer<RowImage> visitor) {
+    Constraints constraints = target.constraints();
+    Map<Reference, List<List<SqliteValue>>> missing = new LinkedHashMap<>();
+    for (RowImage key : keys) {
+      ReplicaRow row = tx.row(key);
+      RowImage here = row.stored().orElse(key);
+      if (!here.tombstone()) {
+        install.colliders(here).forEach(visitor);
+      }
+      for (Reference reference : constraints.from(key.table())) {
+        reference.of(here).flatMap(reference::parent).ifPresent(visitor);
+      }
+      RowImage there = install.ordered(key).orElse(key);
+      for (Reference reference : constraints.to(key.table())) {
+        reference
+            .to(there)
+            .filter(values -> !reference.names(values, here) || mayBeAnother(row))
+            .ifPresent(
+                values -> missing.computeIfAbsent(reference, it -> new ArrayList<>()).add(values));
+      }
+    }
+    missing.forEach((reference, values) -> reference.childrenInSnapshot(values).forEach(visitor));
+  }
+
+  private boolean mayBeAnother(ReplicaRow row) {
+    return replacer(row.image()) != null || (row.pending().isPresent() && target.reinserts(row));
+  }
+
+  private @Nullable WriterEntry replacer(RowImage key) {
+    return writers.unseenReplacer(key.keyHash(), mine.position(), self, mine.file());
   }
 
   /** Call after that, when the conflict log has the snapshot's entries. */
-  void after() {
+  void after(long position) {
     overridden.forEach(this::logIfReplaced);
-
-    Repairs repairs = new Repairs(tx, target, target.repairsYield());
-    ForeignKeyRepair repair = new ForeignKeyRepair(repairs, earlier, writers, cause, true);
-    keys.decide(repairs, repair);
-    PendingRebase rebase = new PendingRebase(tx, target, cause.self(), repair, null);
-    kept.forEach(
-        (base, tag) -> {
-          RowState.Local local =
-              new RowState.Local((tag & HAS_BASE) == 0 ? null : base, (tag & INSERTS) != 0, false);
-          Optional<ReplicaRow> row = tx.row(base).hidden().map(it -> tx.row(it.content()));
-          WriterEntry replacer =
-              writers.unseenReplacer(base.keyHash(), cause.base(), cause.self(), cause.file());
-          if (row.isPresent() && replacer != null) {
-            rebase.afterForeign(
-                row.get(), local, replacer.sort(), replacer.origin(), replacer.position());
-          } else if (row.isPresent()) {
-            rebase.afterForeign(
-                row.get(), local, WriterEntry.Sort.UPDATED_WHOLE, 0, cause.position());
-          }
-        });
-    orphans().stream()
-        .filter(orphan -> !formerOrphans.contains(identity(orphan)))
-        .forEach(repair::repair);
-    repair.run();
+    // All count as deferred at first, so that no page takes the rows of a later one for final.
+    followed.forEach(this::defer);
+    Follower follower = new Follower(tx, writers, self);
+    followed.forEachPage(
+        PAGE_ROWS,
+        page ->
+            follower.write(
+                List.of(),
+                page.stream().flatMap(it -> tx.row(it).hidden().stream()).toList(),
+                position));
+    follower.retry(position);
   }
 
-  private void logIfReplaced(RowImage local) {
-    Optional<RowImage> now = tx.row(local).stored();
-    if (now.filter(local::sameContent).isEmpty()) {
+  private void defer(RowImage base, int tag) {
+    ReplicaRow key = tx.row(base);
+    Optional<RowImage> seen =
+        key.pending().isPresent()
+            ? Optional.of(key.image()).filter(it -> tag == HAS_BASE).map(key::backfilled)
+            : Optional.of(key.stored().orElse(base.keyOnly()));
+    install
+        .ordered(base)
+        .ifPresent(
+            ordered -> {
+              ReplicaRow row = tx.row(marked(ordered, seen));
+              row.unhold();
+              target.deferrals().shadow(row, seen);
+              target.deferrals().add(row, mine.position() + 1);
+            });
+  }
+
+  /** Says whether the row replaces the local one, as the follower expects. */
+  private RowImage marked(RowImage ordered, Optional<RowImage> seen) {
+    WriterEntry replacer = replacer(ordered);
+    Edit edit = ordered.tombstone() ? Edit.DELETE : Edit.INSERT;
+    if (replacer != null && replacer.sort() != WriterEntry.Sort.OTHER) {
+      return ordered.edited(edit, false);
+    }
+    // Without a trace in the window, this node's own insert has lost, or the trace is forgotten.
+    return ordered.tombstone() && seen.filter(it -> !it.tombstone()).isPresent()
+        ? ordered.edited(edit, own.maxSeq() > mine.newestOwnSeq())
+        : ordered;
+  }
+
+  private void logIfReplaced(RowImage row) {
+    Optional<RowImage> now = tx.row(row).stored();
+    if (now.filter(row::sameContent).isEmpty()) {
       Conflict.Reason reason =
           now.isEmpty() ? Conflict.Reason.DELETED : Conflict.Reason.OVERWRITTEN;
       target.logPending(
-          new Conflict(
-              local.plain(),
-              cause.self(),
-              writers.originOf(local),
-              writers.positionOf(local),
-              reason));
+          new Conflict(row.plain(), self, writers.originOf(row), writers.positionOf(row), reason));
     }
   }
 }

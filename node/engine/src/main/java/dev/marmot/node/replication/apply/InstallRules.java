@@ -52,18 +52,14 @@ final class InstallRules {
       tx.replaceMoves();
     }
 
-    ForeignKeyRepair.Cause cause =
-        new ForeignKeyRepair.Cause(0, mine.file(), mine.position(), theirs.position(), false, self);
     Optional<InstallMerging> merging =
-        tx.rows().map(rows -> new InstallMerging(tx, rows, writers, cause, own));
+        tx.rows().map(rows -> new InstallMerging(tx, writers, self, mine, own));
     if (!inDoubt
         && !mine.writers().hasOneWriter()
         && mine.writers().number() == theirs.writers().number()) {
       merging.ifPresent(InstallMerging::keepUnseenWrites);
     }
-    if (own.maxSeq() > mine.newestOwnSeq()) {
-      merging.ifPresent(InstallMerging::beforeSettling);
-    }
+
     if (last.file() == mine.file() && rules.keep(Rule.INSTALL_TRIMS_CHANGE_LOG)) {
       tx.trimChangeLog(last.maxSeq());
     }
@@ -85,7 +81,7 @@ final class InstallRules {
       tx.writerTerm(theirs.writers());
     }
     tx.uniteConflicts();
-    merging.ifPresent(InstallMerging::after);
+    merging.ifPresent(it -> it.after(theirs.position()));
     tx.position(theirs.term(), theirs.position());
   }
 

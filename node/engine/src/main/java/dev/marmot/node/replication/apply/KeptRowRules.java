@@ -10,7 +10,6 @@ import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -21,7 +20,6 @@ import java.util.Optional;
 final class KeptRowRules {
   private final ApplyTransaction tx;
   private final ProtocolRules rules;
-  private final List<RowImage> released = new ArrayList<>();
 
   KeptRowRules(ApplyTransaction tx, ProtocolRules rules) {
     this.tx = tx;
@@ -45,8 +43,10 @@ final class KeptRowRules {
   /** The application has written the key of a row that is still deferred or rejected. */
   private void shadow(ReplicaRow row) {
     Optional<RowImage> seen =
-        tx.merging().filter(it -> it.merges(row.image().table())).flatMap(it -> it.seen(row));
-    hide(row);
+        tx.merging()
+            .filter(it -> it.merges(row.image().table()) && !it.isCopy())
+            .flatMap(it -> it.seen(row));
+    hide(row, rules);
     row.skip();
     seen.ifPresent(it -> tx.merging().orElseThrow().keepSeen(row, it));
   }
@@ -60,10 +60,9 @@ final class KeptRowRules {
       if (colliders.isEmpty()) {
         tx.unpark(parked);
         RowWrites.store(row, parked.origin());
-        release(row.image());
       } else if (tx.merging().isPresent()
           && colliders.stream().allMatch(other -> other.pending().isEmpty())) {
-        // This node could not undo its own write. The status shows that until another node has.
+        // Which of the two came later is not known any more, so the status shows this one.
         tx.unpark(parked);
         row.hold(parked.origin(), Held.CONTESTED);
       }
@@ -83,11 +82,7 @@ final class KeptRowRules {
   boolean retry(Held held) {
     ReplicaRow row = tx.row(held.image());
     try {
-      boolean settled = tryAgain(row, held.origin());
-      if (settled && held.contested()) {
-        release(row.image());
-      }
-      return settled;
+      return tryAgain(row, held.origin());
     } catch (RowRefusedException e) {
       row.stillHeld(e.reason());
       return false;
@@ -118,33 +113,7 @@ final class KeptRowRules {
     return true;
   }
 
-  /** A newer image of the key is here: the older one is not in the way, nor waited for. */
-  void supersede(ReplicaRow row) {
-    Optional<Parked> parked = row.parked();
-    Optional<Held> held = row.held();
-    if (parked.isPresent()) {
-      release(parked.get().image());
-    } else if (held.isPresent() && held.get().contested()) {
-      release(held.get().image()); // the others can be all rows of a migration
-    }
-    if (parked.isPresent() || held.isPresent()) {
-      row.unpark();
-      row.unhold();
-    }
-  }
-
-  private void release(RowImage image) {
-    released.add(image.keyOnly().edited(image.edit(), false));
-  }
-
-  /**
-   * The keys and edits of the rows that a conflict kept out until this transaction, oldest first.
-   */
-  List<RowImage> released() {
-    return released;
-  }
-
-  void hide(ReplicaRow row) {
+  static void hide(ReplicaRow row, ProtocolRules rules) {
     if (rules.keep(Rule.HIDDEN_IS_REMEMBERED)) {
       row.hide();
     }

@@ -4,15 +4,18 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
+import dev.marmot.proto.v1.Settlement;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.FeedStore;
+import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.PreparedMigration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -34,13 +37,17 @@ public final class MirrorApplier {
   private final Planner planner;
   private final WriterWindow window;
   private final Migrations migrations;
+  private boolean proposed;
+
+  /** Once the mirror decides, no further violation arises. */
+  private boolean settled;
 
   public MirrorApplier(
       OrderedLogs logs, ChunkIndex chunks, FeedStore mirror, ProtocolRules protocol) {
     this.protocol = protocol;
     this.mirror = mirror;
     this.store = mirror.replica();
-    this.migrations = new Migrations(0, true, store.state().position());
+    this.migrations = new Migrations(0, !mirror.isSeeded(), store.state().position());
     this.planner = new Planner(logs, chunks, protocol);
     this.window =
         new WriterWindow(protocol.windowKeys(), store.writers(), store.state().windowStart());
@@ -48,20 +55,60 @@ public final class MirrorApplier {
 
   /** Applies what is next; false when there is nothing to do now. */
   public boolean step() {
-    return step(fence -> {});
+    return step((seed, position) -> true, fence -> {});
   }
 
-  /** The same, and tells of each fence while the mirror stands exactly there */
-  public boolean step(Consumer<Fence> fences) {
-    Optional<Plan> next = planner.next(store.state(), MOST_ROWS);
+  /**
+   * The same with a look at the fences.
+   *
+   * @param passesSeed whether the mirror may apply a valid seed at a position
+   * @param fences is told of each fence while the mirror stands exactly there
+   */
+  public boolean step(BiPredicate<Fence, Long> passesSeed, Consumer<Fence> fences) {
+    Optional<Plan> next =
+        planner
+            .next(store.state(), MOST_ROWS)
+            .filter(
+                plan ->
+                    fences(plan)
+                        .filter(this::isValidSeed)
+                        .allMatch(it -> passesSeed.test(it, plan.last().index())));
     next.ifPresent(
         plan -> {
           apply(plan);
-          plan.actions()
-              .filter(Plan.Action.Fire.class::isInstance)
-              .forEach(it -> fences.accept(((Plan.Action.Fire) it).fence()));
+          fences(plan).forEach(fences);
         });
     return next.isPresent();
+  }
+
+  /** What this mirror knows of violations that no repair has followed. Call only in format 6. */
+  public Optional<Settlement> settlement() {
+    Optional<MergePhase> phase = store.outlook().mirrorPhase();
+    if (phase.isEmpty() || settled) {
+      return Optional.empty();
+    }
+    try (ApplyTransaction tx = store.begin()) {
+      Optional<Settlement> due = new Unsettled(tx, window).proposal(!proposed);
+      proposed |= due.isPresent();
+      settled = due.isEmpty() && phase.get().isDecided();
+      return due;
+    }
+  }
+
+  private static Stream<Fence> fences(Plan plan) {
+    return plan.actions()
+        .filter(Plan.Action.Fire.class::isInstance)
+        .map(it -> ((Plan.Action.Fire) it).fence());
+  }
+
+  /** A fence is alone in its plan, so the mirror stands just before it. */
+  private boolean isValidSeed(Fence fence) {
+    return fence.hasSeed()
+        && store
+            .outlook()
+            .mirrorPhase()
+            .filter(phase -> phase.acceptsSeed(fence.getSeed().getAfter()))
+            .isPresent();
   }
 
   private void apply(Plan plan) {
@@ -97,13 +144,12 @@ public final class MirrorApplier {
           entry.index(),
           changes.map(ChangeSet::origin).orElse(NOBODY),
           changes.map(ChangeSet::capturedMillis).orElse(0L));
-      Optional<RepairWatch> watch =
-          mirror.unrepaired().map(rows -> new RepairWatch(tx, window, rows, entry));
+
       batch.apply(entry);
       if (migrated) {
         retryHeld(tx, rules);
       }
-      watch.ifPresent(RepairWatch::finish);
+
       mirror.end();
     }
     batch.finish();

@@ -7,6 +7,7 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
@@ -39,7 +40,7 @@ final class MoveRules {
    */
   void apply(List<Moved> moved, ChangeSet changes, boolean own, long position) {
     Consumer<RowImage> uncovered =
-        changes.decided()
+        tx.merging().filter(MergeTarget::usesMirror).isPresent()
             ? image -> new Follower(tx, window, changes.origin()).uncover(image, position)
             : this::comeBack;
     List<RowMove> moves = new ArrayList<>(moved.size());

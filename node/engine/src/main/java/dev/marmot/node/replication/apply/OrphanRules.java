@@ -5,8 +5,9 @@ import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Constraints.OnDelete;
 import dev.marmot.sqlite.Constraints.Reference;
+import dev.marmot.sqlite.Constraints.Remedy;
 import dev.marmot.sqlite.DecisionLog.Event;
-import dev.marmot.sqlite.ForeignKeyChecks.Remedy;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
@@ -20,8 +21,8 @@ import java.util.function.Predicate;
 
 /**
  * In the mirror, decides about the children whose parents a concurrent write has taken
- * (docs/internals/deciding.md#foreign-keys). An orphan that an application has made by itself
- * stays. Confined to one change set.
+ * (docs/internals/merging.md#foreign-keys). An orphan that an application has made by itself stays.
+ * Confined to one change set.
  */
 final class OrphanRules {
   private final ApplyTransaction tx;
@@ -70,6 +71,9 @@ final class OrphanRules {
 
   /** Gives other rows to some changes; those are checked again once they are written. */
   void check(List<Change> written) {
+    if (!target.keeps(MergeRule.ORPHANS_ARE_RESOLVED)) {
+      return;
+    }
     for (RowImage row : vacancies.suspects(written)) {
       for (Reference reference : target.constraints().from(row.table())) {
         Optional<List<SqliteValue>> values = reference.of(row);
@@ -78,6 +82,21 @@ final class OrphanRules {
           fate(child).ifPresent(fate -> resolve(child, fate));
         }
       }
+    }
+  }
+
+  /** Decides about a stored row that a race has left without its parent in the past. */
+  void settle(RowImage row) {
+    for (Reference reference : target.constraints().from(row.table())) {
+      reference
+          .of(row)
+          .filter(values -> reference.parent(values).isEmpty())
+          .filter(values -> draft.fit().under(row).map(draft.fit()::isSettled).orElse(true))
+          .ifPresent(
+              values ->
+                  resolve(
+                      new Child(row, reference, values),
+                      new Fate(Optional.empty(), Optional.empty(), false, false, 0)));
     }
   }
 
@@ -130,7 +149,7 @@ final class OrphanRules {
         && (wanted.test(vacancy)
             || (!taken && left.stream().anyMatch(wanted))
             || own.filter(it -> !child.isIn(it.wanted())).isPresent()
-            || history.isIncomplete()
+            || history.isIncomplete(ordered)
             || history.isInserted(ordered)
             || history.steps(ordered).stream().anyMatch(it -> !child.isIn(it.before())));
   }
@@ -180,13 +199,16 @@ final class OrphanRules {
   private void resolve(Child child, Fate fate) {
     Change change = draft.of(child.row());
     OnDelete action = child.reference().onDelete();
-    boolean isNew = change.isNew() || (change.isDerived() && history.isNew(change.former()));
+    boolean isNew =
+        change.isNew()
+            || !target.keeps(MergeRule.MOVES_ARE_UNDONE)
+            || (change.isDerived() && history.isNew(change.former()));
     boolean replaced =
         fate.vacancy().map(Vacancy::parent).filter(draft::isReplaced).isPresent() && isTaken(child);
     if (action.remedy() == Remedy.REPORT || fate.passes() || (replaced && !isNew)) {
       draft.log(change, child.row().plain(), Reason.ORPHANED, fate.winner(), Optional.empty());
       if (action.remedy() != Remedy.REPORT && !fate.passes()) {
-        draft.warn(change);
+        draft.warn(change, Reason.ORPHANED);
       }
       return;
     }
@@ -216,7 +238,7 @@ final class OrphanRules {
       keepParent(change, child, fate);
     }
     if (!isNew) {
-      draft.warn(change);
+      draft.warn(change, Reason.ORPHANED);
     }
   }
 

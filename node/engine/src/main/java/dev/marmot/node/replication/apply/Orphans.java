@@ -3,14 +3,11 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.ForeignKeyChecks;
-import dev.marmot.sqlite.ForeignKeyChecks.Orphan;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -66,7 +63,7 @@ final class Orphans {
     if (!own && row.pending().isPresent() && row.colliders().isEmpty()) {
       // This node's next change would bring the earlier row back, above the children of the later
       // one.
-      collisions.lost(earlier.get(), self, Conflict.Reason.INSERTED_TWICE);
+      collisions.lost(earlier.get(), Conflict.Reason.INSERTED_TWICE);
       RowWrites.store(row, changes.origin());
       row.send();
       merging.ifPresent(target -> target.forgetLocalWrites(row));
@@ -81,52 +78,18 @@ final class Orphans {
         found.addAll(child.dependents());
         remove(child, false);
       } else if (isNew(child, row, target.get())) {
-        remove(child, true); // ForeignKeyRepair sees to its own children
+        found.addAll(child.dependents());
+        remove(child, true);
       } else {
         target.get().notUndone(collisions.keptOrphan(child.image(), loser(child)));
       }
     }
   }
 
-  /**
-   * The same for any other insert. Both rows may stand for one thing, so the children of the
-   * earlier one stay.
-   */
-  void logPassing(ReplicaRow row, boolean own, KeyChanges keys) {
-    RowImage image = row.image();
-    long seenUpTo = image.over() ? -1 : changes.base();
-    if ((!image.over() && !window.hasUnseen(changes))
-        || window.insertedAt(image.keyHash(), seenUpTo, changes.origin(), changes.file()) < 0) {
-      return;
-    }
-    ForeignKeyChecks checks = merging.orElseThrow().foreignKeys();
-    if (checks.any() && checks.isReferenced(image) && earlier(row, own).isPresent()) {
-      for (Orphan orphan : checks.childrenOf(List.of(image), parent -> true)) {
-        ReplicaRow child = tx.row(orphan.child());
-        if (belongsToEarlier(child, own) && !keys.takesAlong(orphan)) {
-          var unused = collisions.keptOrphan(child.image(), loser(child));
-        }
-      }
-    }
-  }
-
-  /** The different row that the image replaces; empty if this node's own insert is later still. */
+  /** The different row that the image replaces. */
   private Optional<RowImage> earlier(ReplicaRow row, boolean own) {
     return (own ? row.hidden() : row.stored())
-        .filter(it -> !it.tombstone() && !it.sameContent(row.image()))
-        .filter(it -> own || !insertsToo(row));
-  }
-
-  /**
-   * Such an insert may be on its way: a restart forgets what was sent, and a capture can run during
-   * this transaction. The file must not go on with a row that it will replace.
-   */
-  private boolean insertsToo(ReplicaRow row) {
-    return row.pending().isPresent()
-        && merging
-            .filter(target -> target.merges(row.image().table()))
-            .filter(target -> RowState.Local.of(target, row, target.seen(row)).inserts())
-            .isPresent();
+        .filter(it -> !it.tombstone() && !it.sameContent(row.image()));
   }
 
   private boolean belongsToEarlier(ReplicaRow child, boolean own) {

@@ -69,6 +69,11 @@ public final class Planner {
     this.continuations = new Continuations(logs, chunks);
   }
 
+  /** How many committed entries follow a state. */
+  long lag(ReplicaState state) {
+    return logs.committed(LogId.ORDER) - state.position();
+  }
+
   Continuations continuations() {
     return continuations;
   }

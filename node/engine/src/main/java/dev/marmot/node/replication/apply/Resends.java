@@ -2,6 +2,7 @@ package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeTarget;
@@ -14,10 +15,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A row that Marmot only resends yields to every write that it has not seen. Confined to one apply
- * transaction.
+ * A row that Marmot only resends yields to every write that it has not seen. Confined to one change
+ * set.
+ *
+ * @param covered newest row of this file's change log that the transaction has applied
  */
-record Resends(ApplyTransaction tx, WriterWindow window, int self) {
+record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered) {
   /**
    * A row that is only resent has no effect where another node wrote it meanwhile. Its origin sends
    * the present row instead, for nodes of a release without this rule.
@@ -47,22 +50,16 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
    * Makes a key pending if another node updates a row that has left this file without a trigger.
    * The comparison of its table would come too late to find that delete.
    */
-  ReplicaRow withUnseenDelete(ReplicaRow row, RowState.Race race, Applying applying) {
-    RowImage sent = row.image();
-    MergeTarget target = tx.merging().orElse(null);
-    if (target == null
-        || applying.own()
-        || !applying.changes().undoable()
-        || !target.mayHaveUnseenWrites(row)
-        || !updatesExistingRow(sent)
-        || Resolver.isDropped(sent, race)
-        || row.pending().isPresent()
-        || row.stored().isPresent()
-        || !target.isUntouched(row)) {
-      return row;
+  void noteUnseenDelete(ReplicaRow row, Applying applying) {
+    MergeTarget target = tx.merging().orElseThrow();
+    if (applying.changes().undoable()
+        && target.mayHaveUnseenWrites(row)
+        && updatesExistingRow(row.image())
+        && row.pending().isEmpty()
+        && row.stored().isEmpty()
+        && target.isUntouched(row)) {
+      target.send(row);
     }
-    target.send(row);
-    return tx.row(sent);
   }
 
   /** A row that is sent whole may be new, unless the window has an earlier write of it. */
@@ -81,11 +78,9 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
    * Settles a key that is pending only for a resend, because another node's row has come. The local
    * row may hold a write that no trigger saw, so it is merged and resent, or else logged.
    *
-   * @param covered newest row of this file's change log that the transaction has applied
    * @return the row to go on with
    */
-  ReplicaRow override(
-      ReplicaRow row, RowState.Race race, Applying applying, long covered, Collisions collisions) {
+  ReplicaRow override(ReplicaRow row, RowState.Race race, Applying applying) {
     ChangeSet changes = applying.changes();
     RowImage sent = row.image();
     // What an older release resends is no write, so a resend of this node does not yield to it.
@@ -106,17 +101,24 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self) {
       return row;
     }
     RowImage image = winner.image();
+    long position = applying.position();
     Optional<RowImage> local = winner.stored().filter(it -> !it.sameContent(image));
     if (Resolver.isMerged(sent, race)) {
       winner.resend();
     } else if (local.isPresent()
         && !(image.edit().hasBeforeImage() && local.get().sameContent(RowPatches.before(image)))) {
       Reason reason = image.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
-      collisions.lost(local.get(), self, reason);
+      logLost(tx, new Conflict(local.get().content(), self, changes.origin(), position, reason));
     } else if (keptDelete && !image.tombstone()) {
-      collisions.lost(image.keyOnly(), self, Reason.ROLLED_BACK);
+      logLost(
+          tx, new Conflict(image.keyOnly(), self, changes.origin(), position, Reason.ROLLED_BACK));
     }
     return winner;
+  }
+
+  /** Logs a pending row, in place of an older version that has lost in the same way. */
+  static void logLost(ApplyTransaction tx, Conflict entry) {
+    tx.merging().ifPresentOrElse(target -> target.replaceConflict(entry), () -> tx.conflict(entry));
   }
 
   /** A standby applies rows under pending keys only after {@code marmot primary keep-unsent}. */

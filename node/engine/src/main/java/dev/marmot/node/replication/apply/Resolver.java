@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an image makes of the ordered row under its key (docs/internals/merging.md#ordering). A pure
  * function of the image, the {@link RowState} and the table's constraints, for whole rows and
- * patches alike. Constraints that span rows are repaired afterwards.
+ * patches alike. Constraints that span rows are decided afterwards.
  */
 record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   /** What becomes of an image. */
@@ -43,14 +43,10 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
       RowState key,
       @Nullable RowImage result,
       List<Conflict> losses) {
-    /** Whether it is a repair whose patch has left the ordered row as it was. */
-    boolean hasYielded() {
-      RowImage before = key.ordered();
-      return effect == Effect.MERGED
-          && sent.isRepair()
-          && before != null
-          && result != null
-          && before.sameContent(result);
+
+    /** Whether the result's UNIQUE values are those of the image. */
+    boolean claims() {
+      return effect == Effect.AS_SENT || (effect == Effect.MERGED && sent.edit().claims());
     }
   }
 

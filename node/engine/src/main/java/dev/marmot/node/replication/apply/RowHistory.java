@@ -1,13 +1,13 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
-import dev.marmot.proto.v1.DeferredKeys;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Constraints;
 import dev.marmot.sqlite.Constraints.Reference;
 import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 
 /**
  * What has happened to keys and references that the origin of a change set had not seen
- * (docs/internals/deciding.md#the-history). Confined to that change set.
+ * (docs/internals/merging.md#the-history). Confined to that change set.
  */
 final class RowHistory {
   private final ApplyTransaction tx;
@@ -32,6 +32,10 @@ final class RowHistory {
   private final WriterWindow window;
   private final ChangeSet changes;
   private final long position;
+
+  /** All mirrors have the same events from this position on. */
+  private final long start;
+
   private final Map<String, List<Event>> byTable = new HashMap<>();
 
   RowHistory(ApplyTransaction tx, WriterWindow window, Applying applying) {
@@ -41,17 +45,15 @@ final class RowHistory {
     this.window = window;
     this.changes = applying.changes();
     this.position = applying.position();
+    this.start = Math.max(window.start(), tx.merging().orElseThrow().phase().decidedSince());
   }
 
   private long shown(RowImage row) {
-    DeferredKeys deferred = changes.deferred();
-    return Math.min(
-        changes.shown(row.keyHash()),
-        deferred.hasOthersSince() ? deferred.getOthersSince() - 1 : changes.base());
+    return changes.shownOrOthers(row.keyHash());
   }
 
   private boolean isUnseen(Event event) {
-    return event.position() >= window.start()
+    return event.position() >= start
         && event.position() > Math.min(shown(event.before()), shown(event.after()))
         && event.kind().isOfOrigin() == (event.file() == changes.file());
   }
@@ -61,8 +63,7 @@ final class RowHistory {
   }
 
   private Stream<Event> unseen(String table) {
-    DeferredKeys deferred = changes.deferred();
-    long after = deferred.getSinceMap().values().stream().reduce(changes.base() + 1, Math::min) - 1;
+    long after = changes.shownOfAll();
     return byTable
         .computeIfAbsent(
             table,
@@ -84,9 +85,9 @@ final class RowHistory {
         tx.row(event.after()).image());
   }
 
-  /** Whether the origin had not applied all that the history has forgotten. */
-  boolean isIncomplete() {
-    return changes.base() + 1 < window.start();
+  /** Whether the origin's file had not taken all writes of a key that the history has forgotten. */
+  boolean isIncomplete(RowImage row) {
+    return shown(row) + 1 < start;
   }
 
   /** How the row that the origin has under a key has left it. */
@@ -138,9 +139,13 @@ final class RowHistory {
 
   /** Whether a parent that is missing may have been there for the origin. */
   boolean mayHaveHad(Reference reference, List<SqliteValue> values) {
-    return isIncomplete()
-        || (reference.parentKey(values).isEmpty()
-            && unseen(reference.parentTable()).findAny().isPresent());
+    return reference
+        .parentKey(values)
+        .map(this::isIncomplete)
+        .orElseGet(
+            () ->
+                changes.shownOfAll() + 1 < start
+                    || unseen(reference.parentTable()).findAny().isPresent());
   }
 
   /** The key that the row of an event has now; empty if it is gone. */
@@ -258,13 +263,13 @@ final class RowHistory {
     arrive.forEach(Runnable::run);
     replaced
         .filter(key -> departure(key).isPresent())
-        .forEach(key -> add(changes.file(), Event.Kind.CHANGED, key, key, draft));
+        .forEach(key -> add(changes.file(), Event.Kind.CHANGED, key, key));
     fit.changes().forEach(it -> addCorrection(it, draft));
   }
 
   private void addChange(Change change, RowImage before, RowImage after, Draft draft) {
     Event.Kind kind = draft.passesChildren(change) ? Event.Kind.REPLACED : Event.Kind.CHANGED;
-    add(change.isDerived() ? 0 : changes.file(), kind, before, after, draft);
+    add(change.isDerived() ? 0 : changes.file(), kind, before, after);
   }
 
   private void addCorrection(Change change, Draft draft) {
@@ -273,15 +278,10 @@ final class RowHistory {
     Optional<RowImage> survivor = draft.survivor(change).flatMap(draft::present);
     if (survivor.isPresent()) {
       boolean same = draft.departure(change).isPresent();
-      add(
-          changes.file(),
-          same ? Event.Kind.CORRECTED : Event.Kind.JOINED,
-          wanted,
-          survivor.get(),
-          draft);
+      add(changes.file(), same ? Event.Kind.CORRECTED : Event.Kind.JOINED, wanted, survivor.get());
     } else if (!change.isDerived()
         && (wanted.tombstone() != row.tombstone() || matters(wanted, row))) {
-      add(changes.file(), Event.Kind.CORRECTED, wanted, row, draft);
+      add(changes.file(), Event.Kind.CORRECTED, wanted, row);
     }
   }
 
@@ -296,18 +296,22 @@ final class RowHistory {
             .anyMatch(it -> !it.to(before).equals(it.to(after)));
   }
 
-  private void add(long file, Event.Kind kind, RowImage before, RowImage after, Draft draft) {
-    log.add(new Event(0, position, file, kind, outline(before, draft), outline(after, draft)));
+  private void add(long file, Event.Kind kind, RowImage before, RowImage after) {
+    log.add(new Event(0, position, file, kind, outline(tx, before), outline(tx, after)));
   }
 
   /** Without the values that no constraint ties to a key or a reference. */
-  private RowImage outline(RowImage row, Draft draft) {
+  static RowImage outline(ApplyTransaction tx, RowImage row) {
     if (row.tombstone()) {
       return row.keyOnly();
     }
-    ColumnGroups groups = draft.groups(row);
+    MergeTarget target = tx.merging().orElseThrow();
+    ColumnGroups groups = target.groups(tx.row(row)).orElseThrow();
     Set<Integer> tied = new HashSet<>(groups.unique());
-    constraints.from(row.table()).forEach(it -> tied.addAll(Draft.columns(row, it.places())));
+    target
+        .constraints()
+        .from(row.table())
+        .forEach(it -> tied.addAll(Draft.columns(row, it.places())));
     List<SqliteValue> none =
         Collections.nCopies(row.shape().columns().size(), SqliteValue.Null.NULL);
     return row.values().size() < none.size()

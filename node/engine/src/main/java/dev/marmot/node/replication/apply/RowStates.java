@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.RowState.Local;
 import dev.marmot.node.replication.apply.RowState.Race;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -16,7 +15,6 @@ import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,38 +80,25 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
   }
 
   RowState of(ReplicaRow row, Race race) {
-    OptionalLong newest = row.pending();
-    boolean stays =
-        newest.isPresent() && !(applying.own() && newest.getAsLong() <= changes().maxSeq());
-    Local local = stays ? local(row, race) : null;
-    if (race.concurrent() || race.overwrites()) {
-      return new RowState(race, ordered(row, newest.isPresent(), race).orElse(null), local);
-    }
-    return local == null ? RowState.UNCONTENDED : new RowState(race, null, local);
+    return race.concurrent() || race.overwrites()
+        ? new RowState(race, ordered(row, race).orElse(null))
+        : RowState.UNCONTENDED;
   }
 
-  private Optional<RowImage> ordered(ReplicaRow row, boolean pending, Race race) {
+  private Optional<RowImage> ordered(ReplicaRow row, Race race) {
+    boolean pending = row.pending().isPresent();
     Optional<RowImage> kept = row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
-    Optional<MergeTarget> merging = tx.merging();
-    if (kept.isPresent() || merging.isEmpty()) {
+    if (kept.isPresent() || tx.merging().isEmpty()) {
       return kept.map(it -> tx.row(it).image().content()).or(pending ? row::hidden : row::stored);
     }
-    if (pending) {
-      RowImage sent = row.image();
-      Optional<RowImage> known = target().ordered(row);
-      if (known.isPresent() || Resolver.isDropped(sent, race)) {
-        return known.map(
-            it -> isEstimatedWith(row, race) ? RowPatches.withFormerValues(it, sent) : it);
-      }
-      // A row that is only replaced needs no more than the values that it loses.
-      return Resolver.isMerged(sent, race)
-          ? estimate(row)
-          : window.unmerged().at(sent, window.positionOf(sent));
+    if (pending || target().deferrals().contains(row)) {
+      return target()
+          .ordered(row)
+          .or(() -> Resolver.isMerged(row.image(), race) ? estimate(row) : Optional.empty());
     }
-    // Under a key that was cancelled, this file has the node's own patch already, but no
-    // repair that it has withdrawn.
-    boolean hasPatch = applying.own() && !row.image().isRepair();
-    boolean unknown = race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : hasPatch);
+    // Under a key that was cancelled, this file has the node's own patch already.
+    boolean unknown =
+        race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : applying.own());
     return unknown ? Optional.empty() : Optional.of(row.stored().orElse(row.image().keyOnly()));
   }
 
@@ -130,47 +115,6 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         .withoutIncrements(row)
         .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
         .map(it -> RowPatches.withFormerValues(it, patch));
-  }
-
-  /**
-   * Whether the shadowed row was estimated from a local row that already had this patch of an
-   * earlier process, and no other node has overwritten a local value since.
-   */
-  private boolean isEstimatedWith(ReplicaRow row, Race race) {
-    RowImage patch = row.image();
-    return applying.own()
-        && Resolver.isMerged(patch, race)
-        && patch.edit().hasBeforeImage()
-        && window.unmerged().isRebased(patch)
-        && target().seen(row).isEmpty();
-  }
-
-  /** Null where the table does not merge. */
-  private @Nullable Local local(ReplicaRow row, Race race) {
-    RowImage sent = row.image();
-    if (sent.edit().kind() == Edit.Kind.NONE
-        && (applying.own() || tx.merging().filter(it -> it.merges(sent.table())).isEmpty())) {
-      return null;
-    }
-    Optional<RowImage> seen = target().seen(row);
-    if (seen.isEmpty() && target().isUntouched(row)) {
-      window.unmerged().beginRebasing(sent);
-    }
-    return Local.of(target(), row, seen.isPresent() || race.concurrent() ? seen : taught(row));
-  }
-
-  /** A patch that is not concurrent tells what its origin had, and so what this node had, too. */
-  private Optional<RowImage> taught(ReplicaRow row) {
-    RowImage sent = row.image();
-    boolean teaches =
-        !applying.own()
-            && sent.edit().hasBeforeImage()
-            && !sent.tombstone()
-            && window.unmerged().isRebased(sent);
-    // A claim may restore a displaced row, under whose key a local insert would be another row.
-    return teaches && !(sent.edit().claims() && target().mayInsert(row, false))
-        ? Optional.of(RowPatches.before(sent))
-        : Optional.empty();
   }
 
   /** Null if the row is not merged, or cannot violate a CHECK by that. */

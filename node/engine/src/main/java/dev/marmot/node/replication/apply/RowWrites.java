@@ -4,33 +4,21 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The passes of {@link RowRules} that change the file: rows make room, then images are written.
+ * The passes of {@link WholeRows} that change the file: rows make room, then images are written.
  * Confined to one change set.
  */
 record RowWrites(
-    ApplyTransaction tx,
-    ProtocolRules rules,
-    KeptRowRules kept,
-    ChangeSet changes,
-    Collisions collisions,
-    @Nullable UniqueRepair undo) {
-  private static final Logger log = LoggerFactory.getLogger(RowWrites.class);
-
-  /**
-   * @param claims rows that are not written, but take their unique values from others
-   */
-  void write(List<Step> steps, List<ReplicaRow> claims) {
+    ApplyTransaction tx, ProtocolRules rules, ChangeSet changes, Collisions collisions) {
+  void write(List<Step> steps) {
     List<Step> left = new ArrayList<>(steps.size());
     for (Step step : steps) {
       try {
@@ -52,17 +40,6 @@ record RowWrites(
         refused(step, e);
       }
     }
-    for (ReplicaRow row : claims) {
-      try {
-        var unused = undoes(row) ? Collisions.Outcome.FREE : collisions.resolve(row, false, true);
-      } catch (RowRefusedException e) {
-        log.atDebug().setCause(e).log("collisions not found"); // the key's whole row decides them
-      }
-    }
-  }
-
-  private boolean undoes(ReplicaRow row) {
-    return undo != null && undo.decides(row);
   }
 
   /** Where SQLite refuses an image, it is held, unless a local row stands in its place anyway. */
@@ -74,9 +51,10 @@ record RowWrites(
 
   private void makeRoom(Step step) {
     ReplicaRow row = step.row();
-    kept.supersede(row);
+    row.unpark();
+    row.unhold();
     if (step.pending()) {
-      kept.hide(row);
+      KeptRowRules.hide(row, rules);
     } else {
       row.unhide();
     }
@@ -110,32 +88,30 @@ record RowWrites(
     }
     boolean displaces =
         !tombstone && (!step.pending() || (step.claims() && rules.keep(Rule.SKIPPED_DISPLACES)));
-    Collisions.Outcome outcome = displaces ? collide(step) : Collisions.Outcome.FREE;
+    Collisions.Outcome outcome =
+        displaces
+            ? collisions.resolve(row, step.unchanged(), step.claims())
+            : Collisions.Outcome.FREE;
     if (step.pending()
         || tombstone
         || step.unchanged()
-        || outcome == Collisions.Outcome.DISPLACED
-        || outcome == Collisions.Outcome.LOST) {
+        || outcome == Collisions.Outcome.DISPLACED) {
       return;
     }
-    if (outcome == Collisions.Outcome.REJECTED) {
+    if (outcome == Collisions.Outcome.CONTESTED) {
+      row.hold(changes.origin(), Held.CONTESTED);
+    } else if (outcome == Collisions.Outcome.REJECTED) {
       collisions.reject(row);
     } else if (outcome == Collisions.Outcome.BLOCKED
         || (!step.own() && KeptRowRules.awaitsParent(row, rules))) {
       row.delete();
-      (undo == null ? row : undo.withFormerValues(row)).park(changes.origin());
+      row.park(changes.origin());
     } else {
       store(row, changes.origin());
       if (!step.own() && row.isConvertedAhead()) {
         row.resend();
       }
     }
-  }
-
-  private Collisions.Outcome collide(Step step) {
-    return undo != null && undoes(step.row())
-        ? collisions.contest(step, undo)
-        : collisions.resolve(step.row(), step.unchanged(), step.claims());
   }
 
   /** Writes the image of a row; holds it where SQLite refuses it. */

@@ -65,18 +65,27 @@ final class Vacancies {
     for (List<Vacancy> some : Lists.partition(left, PARENTS_PER_QUERY)) {
       List<List<SqliteValue>> values =
           some.stream().map(it -> reference.to(it.version()).orElseThrow()).toList();
-      boolean any = some.size() == 1 || !reference.children(values).isEmpty();
+      List<RowImage> children = reference.children(values);
       for (int i = 0; i < some.size(); i++) {
         add(reference, values.get(i), some.get(i));
-        for (RowImage child :
-            any ? reference.children(List.of(values.get(i))) : List.<RowImage>of()) {
-          found.put(child.keyHash(), child);
+      }
+      children.forEach(child -> found.put(child.keyHash(), child));
+      // Under a collation or another affinity, a child's own values differ from its parent's.
+      boolean alike = children.stream().allMatch(child -> isKnown(reference, child));
+      for (int i = 0; !alike && i < some.size(); i++) {
+        for (RowImage child : reference.children(List.of(values.get(i)))) {
           Vacancy vacancy = some.get(i);
-          // Under a collation or another affinity, the child's own values differ.
           reference.of(child).ifPresent(own -> add(reference, own, vacancy));
         }
       }
     }
+  }
+
+  private boolean isKnown(Reference reference, RowImage child) {
+    return reference
+        .of(child)
+        .map(values -> byValues.containsKey(key(reference, values)))
+        .orElse(true);
   }
 
   private static boolean isOpen(Vacancy vacancy, Reference reference) {

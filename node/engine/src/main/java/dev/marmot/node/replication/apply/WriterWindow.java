@@ -51,8 +51,6 @@ public final class WriterWindow {
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
 
   private final RepeatedWrites repeated = new RepeatedWrites();
-  private final RecentMoves moves;
-  private final UnmergedPatches unmerged = new UnmergedPatches();
 
   private long start;
   private int keys;
@@ -66,14 +64,7 @@ public final class WriterWindow {
   private long markedRepeats;
 
   public WriterWindow(int capacity, List<WriterEntry> stored, long start) {
-    this(capacity, stored, start, new RecentMoves());
-  }
 
-  /**
-   * @param moves are not stored, so they come from the window that this one replaces
-   */
-  WriterWindow(int capacity, List<WriterEntry> stored, long start, RecentMoves moves) {
-    this.moves = moves;
     this.capacity = capacity;
     this.start = start;
     stored.forEach(this::insert);
@@ -205,14 +196,6 @@ public final class WriterWindow {
     return repeated;
   }
 
-  UnmergedPatches unmerged() {
-    return unmerged;
-  }
-
-  RecentMoves moves() {
-    return moves;
-  }
-
   /**
    * Whether anybody else may have written any row that the origin had not applied when it captured.
    */
@@ -246,39 +229,6 @@ public final class WriterWindow {
   /** Each row counts once. */
   private static int size(WriterEntry entry) {
     return entry.sort() == WriterEntry.Sort.KEY_CHANGES ? 0 : entry.keyHashes().length;
-  }
-
-  /**
-   * By the hash of each key that was changed after a position, the hash of the new key. A change is
-   * left out if either key has got another row since.
-   */
-  Map<Long, Long> keyChangesAfter(long position) {
-    Map<Long, Long> changes = new HashMap<>();
-    for (WriterEntry entry : entries) {
-      if (entry.position() > position && entry.sort() == WriterEntry.Sort.KEY_CHANGES) {
-        long[] pairs = entry.keyHashes();
-        for (int i = 0; i < pairs.length; i += 2) {
-          if (insertedAt(pairs[i], entry.position(), 0, 0) < 0
-              && insertedAt(pairs[i + 1], entry.position(), 0, 0) < 0) {
-            changes.putIfAbsent(pairs[i], pairs[i + 1]);
-          }
-        }
-      }
-    }
-    return changes;
-  }
-
-  /** The hashes of all keys that rows have left for other keys. */
-  Set<Long> formerKeys() {
-    Set<Long> hashes = new HashSet<>();
-    for (WriterEntry entry : entries) {
-      for (int i = 0;
-          entry.sort() == WriterEntry.Sort.KEY_CHANGES && i < entry.keyHashes().length;
-          i += 2) {
-        hashes.add(entry.keyHashes()[i]);
-      }
-    }
-    return hashes;
   }
 
   /** By key hash, what was written after a position; the window must reach back to it. */
@@ -454,5 +404,16 @@ public final class WriterWindow {
         }
       }
     }
+  }
+
+  /** The position from which on no row was written, as far as that is remembered. */
+  long afterLastRow() {
+    for (Iterator<WriterEntry> older = entries.descendingIterator(); older.hasNext(); ) {
+      WriterEntry entry = older.next();
+      if (entry.keyHashes().length > 0) {
+        return entry.position() + 1;
+      }
+    }
+    return Math.max(0, start);
   }
 }

@@ -92,6 +92,10 @@ public record ChangeSet(
 
   /** The same with other rows. */
   public ChangeSet with(List<RowImage> other) {
+    return with(other, deferred);
+  }
+
+  private ChangeSet with(List<RowImage> other, DeferredKeys untaken) {
     return new ChangeSet(
         id,
         maxSeq,
@@ -108,7 +112,12 @@ public record ChangeSet(
         checksums,
         keys,
         decided,
-        deferred);
+        untaken);
+  }
+
+  /** The same as a node of format 5 reads it. */
+  public ChangeSet withoutDeferred() {
+    return with(rows, DeferredKeys.getDefaultInstance());
   }
 
   /** Whether any row says what was done to it. */
@@ -124,6 +133,21 @@ public record ChangeSet(
   /** The position up to which its origin's file had taken the writes of a key. */
   public long shown(long keyHash) {
     return deferred.getSinceOrDefault(keyHash, base + 1) - 1;
+  }
+
+  /** The same, where any key may be one of those that the record has no room for. */
+  public long shownOrOthers(long keyHash) {
+    return Math.min(
+        shown(keyHash), deferred.hasOthersSince() ? deferred.getOthersSince() - 1 : base);
+  }
+
+  /** The position up to which that file had taken all writes. */
+  public long shownOfAll() {
+    long since = deferred.hasOthersSince() ? deferred.getOthersSince() : base + 1;
+    for (long position : deferred.getSinceMap().values()) {
+      since = Math.min(since, position);
+    }
+    return since - 1;
   }
 
   public int origin() {

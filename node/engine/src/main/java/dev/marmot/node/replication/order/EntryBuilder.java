@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
@@ -45,6 +46,9 @@ public final class EntryBuilder {
   /** The lowest format that has the item's fields: a node that does not know it stops there. */
   private static int format(OrderItem item) {
     Record record = item.getRecord();
+    if (record.getDecided()) {
+      return ClusterFormat.DECIDING;
+    }
     if (record.getFence().hasSettings() || record.getUndoable()) {
       return 4;
     }

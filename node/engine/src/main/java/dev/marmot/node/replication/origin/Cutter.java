@@ -7,16 +7,20 @@ import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolViolation;
+import dev.marmot.proto.v1.DeferredKeys;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
@@ -25,15 +29,22 @@ public final class Cutter {
   /** A part's record shares its entry with thousands, so a larger schema travels in chunks. */
   private static final int MOST_PART_SCHEMA_BYTES = 16 << 10;
 
+  /** For the same reason. */
+  private static final int MAX_PART_DEFERRED = 8;
+
   private final int self;
   private final IntSupplier shards;
   private final int inlineLimit;
   private final ProtocolRules rules;
+  private final BooleanSupplier decides;
 
   /**
    * @param shards number of data shards now; where a chunk goes has no meaning
+   * @param decides whether the cluster uses a format in which the mirror decides
    */
-  public Cutter(int self, IntSupplier shards, int inlineLimit, ProtocolRules rules) {
+  public Cutter(
+      int self, IntSupplier shards, int inlineLimit, ProtocolRules rules, BooleanSupplier decides) {
+    this.decides = decides;
 
     this.self = self;
     this.shards = shards;
@@ -85,6 +96,7 @@ public final class Cutter {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
+    boolean decided = decides.getAsBoolean();
     List<Piece> pieces = new ArrayList<>();
     Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
     if (!captured.schema().isEmpty() && schema.getSerializedSize() > room.schemaBytes()) {
@@ -93,7 +105,9 @@ public final class Cutter {
     int schemaChunks = pieces.size();
     long bytes =
         Slicer.slice(
-            captured.rows(), rules.pieceBytes(), sliced.andThen(rows -> addPieces(pieces, rows)));
+            decided ? captured.rows() : captured.rows().stream().map(Cutter::inFormatFive).toList(),
+            rules.pieceBytes(),
+            sliced.andThen(rows -> addPieces(pieces, rows)));
     boolean inline =
         pieces.size() == 1
             && pieces.size() > schemaChunks
@@ -114,12 +128,13 @@ public final class Cutter {
         .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
         .setUndoable(true)
         .setValidated(true)
+        .setDecided(decided)
         .addAllChecksums(captured.checksums());
     if (captured.keys().getSerializedSize() > 0) {
       record.setKeys(captured.keys());
     }
     if (captured.deferred().getSinceCount() > 0) {
-      record.setDeferred(captured.deferred());
+      record.setDeferred(record.getJoined() ? ofPart(captured) : captured.deferred());
     }
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());
@@ -128,6 +143,30 @@ public final class Cutter {
     InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
     return f;
+  }
+
+  /** There, only a tombstone names a new key. */
+  private static RowImage inFormatFive(RowImage row) {
+    return row.tombstone() || row.edit().newKey().isEmpty()
+        ? row
+        : row.edited(Edit.of(row.edit().kind()), row.over());
+  }
+
+  /**
+   * Of many deferred keys, a part names only those of its own rows. One position covers the rest.
+   */
+  private static DeferredKeys ofPart(CapturedChanges captured) {
+    DeferredKeys all = captured.deferred();
+    if (all.getSinceCount() <= MAX_PART_DEFERRED) {
+      return all;
+    }
+    DeferredKeys.Builder named =
+        DeferredKeys.newBuilder().setOthersSince(Collections.min(all.getSinceMap().values()));
+    captured.rows().stream()
+        .map(RowImage::keyHash)
+        .filter(all::containsSince)
+        .forEach(key -> named.putSince(key, all.getSinceOrThrow(key)));
+    return named.build();
   }
 
   /** Compresses rows; a frame that is too large for one log entry continues in further pieces. */
@@ -156,6 +195,7 @@ public final class Cutter {
             .setBase(state.position())
             .setSchemaVersion(state.schemaVersion())
             .setFence(fence)
+            .setDecided(decides.getAsBoolean())
             .build();
     return new InFlight(id, record, 0, 0);
   }

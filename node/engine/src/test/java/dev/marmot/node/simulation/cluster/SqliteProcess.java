@@ -259,7 +259,7 @@ final class SqliteProcess implements AutoCloseable {
   /** Call while the cluster is idle. */
   void checkMirror() {
     if (store.policy().merges()) {
-      assertThat(mirror.warning()).isEmpty();
+      assertThat(mirror.refusal()).isEmpty();
       try (Reading file = store.openRead();
           Reading copy = store.openRead(mirror.view().ready().orElseThrow().file())) {
         assertThat(copy.hashes(Set.of()).differing(file.hashes(Set.of())).keySet())

@@ -159,8 +159,7 @@ final class WriterRoles {
     }
     // A power loss can take the newest commits out of the change log.
     unmergedUpTo = Math.min(unmergedUpTo, process.store.newestSeq());
-    return process.applier.state().newestOwnSeq() >= unmergedUpTo
-        && !process.store.kept().awaitsRepair();
+    return process.applier.state().newestOwnSeq() >= unmergedUpTo;
   }
 
   /** The nodes that have to send their last commits first. */

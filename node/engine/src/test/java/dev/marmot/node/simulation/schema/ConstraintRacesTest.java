@@ -2,7 +2,6 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.db.Statements;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -19,9 +18,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Three nodes contend for a few UNIQUE values or parents, so that repairs meet other repairs and
- * later writes. A failure prints its race in the words of {@code merge-rules.txt}. {@code -Dfrom}
- * and {@code -Dcount} choose the seeds.
+ * Three nodes contend for a few UNIQUE values or parents, so that undone writes meet later ones. A
+ * failure prints its race in the words of {@code merge-rules.txt}. {@code -Dfrom} and {@code
+ * -Dcount} choose the seeds.
  */
 @Tag("slow")
 final class ConstraintRacesTest {
@@ -47,27 +46,18 @@ final class ConstraintRacesTest {
   enum Pace {
     EVEN,
     /** Node 3 applies every write at once but seldom sends, and the others seldom apply. */
-    LATE_REPAIRS
+    LATE_SENDER
   }
 
-  /** The corner: a write that cannot be undone has taken the former value. */
   @ParameterizedTest
   @EnumSource
-  void uniqueValues_settle_andRemoveAnOldRowOnlyInTheManualsCorner(Pace pace) throws SQLException {
-    List<List<String>> corners = new ArrayList<>();
+  void uniqueValues_settle_withEveryOldRow(Pace pace) throws SQLException {
     try (MergingCluster cluster = open()) {
       for (long seed = FROM; seed < FROM + COUNT; seed++) {
-        long start = cluster.node(1).store().state().position();
-        List<String> race = race(cluster, seed, pace, ConstraintRacesTest::claim);
-        if (Shop.read(cluster.file(1), "SELECT id FROM post").size() < 3) {
-          corners.add(race);
-          assertThat(cluster.entries())
-              .as(String.join("\n", race))
-              .anyMatch(it -> it.position() > start && it.reason() == Conflict.Reason.DISPLACED);
-        }
+        String race = String.join("\n", race(cluster, seed, pace, ConstraintRacesTest::claim));
+        assertThat(Shop.read(cluster.file(1), "SELECT id FROM post")).as(race).hasSize(3);
       }
     }
-    assertThat(corners).hasSizeLessThanOrEqualTo(COUNT / 1_000);
   }
 
   @ParameterizedTest
@@ -202,7 +192,7 @@ final class ConstraintRacesTest {
     List<String> steps = new ArrayList<>(List.of("# seed " + seed));
     Shop.execute(cluster.file(1), RESET);
     cluster.rest();
-    boolean late = pace == Pace.LATE_REPAIRS;
+    boolean late = pace == Pace.LATE_SENDER;
     for (int left = late ? 30 + random.nextInt(20) : 8 + random.nextInt(14); left > 0; left--) {
       int drawn = 1 + random.nextInt(3);
       int choice = random.nextInt(10);

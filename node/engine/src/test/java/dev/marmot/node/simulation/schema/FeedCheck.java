@@ -12,7 +12,6 @@ import dev.marmot.sqlite.FeedStore;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.StagedReplica;
-import dev.marmot.sqlite.UnrepairedRows;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.Mirror;
@@ -29,8 +28,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
@@ -100,24 +97,16 @@ final class FeedCheck {
   }
 
   List<FeedPiece> follow(Path file, BooleanSupplier dies) {
+    long begin = SqliteSnapshot.ofCopy(file).state().position();
     boolean done = false;
     while (!done) {
       done = live(file, dies);
     }
     List<FeedPiece> pieces = new ArrayList<>();
-    try (MirrorReader reader = new MirrorReader(file, OPTIONS, -1)) {
+    try (MirrorReader reader = new MirrorReader(file, OPTIONS, begin)) {
       Stream.generate(reader::next).takeWhile(more -> !more.isEmpty()).forEach(pieces::addAll);
     }
     return pieces;
-  }
-
-  /** Follows the log, and tells where the feed waits then. */
-  OptionalLong unrepairedSince(Path file) {
-    var unused = follow(file, () -> false);
-    try (Mirror mirror = Mirror.open(file, OPTIONS)) {
-      mirror.feed(true);
-      return mirror.unrepaired().orElseThrow().since();
-    }
   }
 
   /** Whether it came to the end of the log. */
@@ -157,11 +146,6 @@ final class FeedCheck {
         throw new CancellationException();
       }
       mirror.begin(position, origin, millis);
-    }
-
-    @Override
-    public Optional<UnrepairedRows> unrepaired() {
-      return mirror.unrepaired();
     }
 
     @Override

@@ -21,7 +21,7 @@ import java.util.function.BooleanSupplier;
  * @param unedited whether rows do not say what was done to them now, and cannot be undone
  * @param formatThree whether records are neither undoable nor validated
  */
-record FormerSender(BooleanSupplier unedited, boolean formatThree) {
+record FormerSender(BooleanSupplier unedited, BooleanSupplier formatThree) {
   OrderedLogs around(OrderedLogs logs) {
     return (OrderedLogs)
         Proxy.newProxyInstance(
@@ -36,7 +36,11 @@ record FormerSender(BooleanSupplier unedited, boolean formatThree) {
                 entry.getItemsBuilderList().stream()
                     .filter(OrderItem.Builder::hasRecord)
                     .forEach(
-                        item -> item.getRecordBuilder().clearUndoable().setValidated(!formatThree));
+                        item ->
+                            item.getRecordBuilder()
+                                .clearDecided()
+                                .clearUndoable()
+                                .setValidated(!formatThree.getAsBoolean()));
                 return logs.propose(LogId.ORDER, entry.build().toByteString());
               }
               return call(logs, method, arguments);
@@ -64,7 +68,7 @@ record FormerSender(BooleanSupplier unedited, boolean formatThree) {
   }
 
   private boolean isFormer() {
-    return formatThree || unedited.getAsBoolean();
+    return formatThree.getAsBoolean() || unedited.getAsBoolean();
   }
 
   private static Object call(Object target, Method method, Object[] arguments) throws Throwable {

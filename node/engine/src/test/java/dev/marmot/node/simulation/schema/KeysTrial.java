@@ -204,6 +204,7 @@ final class KeysTrial implements AutoCloseable {
         }
         shop.check(files.get(node.id - 1), false);
       }
+      nodes.forEach(node -> node.recoverMirror(nodes));
       if (nodes.stream().allMatch(node -> node.isUp() && node.isQuiet())
           && nodes.stream().noneMatch(node -> node.compare(nodes))) {
         return;

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,7 +40,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.sqlite.BusyHandler;
 
-/** Plays {@code merge-rules.txt}, which explains its words. */
+/**
+ * Plays {@code merge-rules.txt}, which explains its words. {@code -Dscript=REGEX} chooses titles.
+ */
 @Tag("slow")
 final class MergeScriptsTest {
   private static final String SCHEMA =
@@ -59,17 +62,13 @@ final class MergeScriptsTest {
   private static final List<String> TABLES =
       List.of("user", "tag", "post", "comment", "vote", "draft", "link");
 
-  /** What the deciding mirror does not do yet (docs/internals/deciding.md#what-is-missing). */
-  private static final Pattern NOT_DECIDED =
-      Pattern.compile(
-          "^(format 3|mirror lost|repaired$|\\d (lags|donates|leads|refuses))|\\b(ALTER|DROP|VACUUM|INDEX)\\b");
-
   private static final Map<String, List<String>> SCRIPTS = read();
 
   @TempDir Path directory;
   private final Set<Integer> lagging = new HashSet<>();
   private @Nullable Donation donation;
   private boolean losesMirror;
+  private boolean formatFive;
 
   private static Map<String, List<String>> read() {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
@@ -91,26 +90,16 @@ final class MergeScriptsTest {
   }
 
   static Set<String> scripts() {
-    return SCRIPTS.keySet();
+    String only = System.getProperty("script", "");
+    return SCRIPTS.keySet().stream()
+        .filter(it -> Pattern.compile(only).matcher(it).find())
+        .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
   @ParameterizedTest
   @MethodSource("scripts")
   void script_withAllRules_holds(String name) throws Exception {
-    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of(), false);
-  }
-
-  static List<String> scriptsOfEntries() {
-    return SCRIPTS.entrySet().stream()
-        .filter(it -> it.getValue().stream().noneMatch(NOT_DECIDED.asPredicate()))
-        .map(Map.Entry::getKey)
-        .toList();
-  }
-
-  @ParameterizedTest
-  @MethodSource("scriptsOfEntries")
-  void decided_holds(String name) throws Exception {
-    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of(), true);
+    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of());
   }
 
   @ParameterizedTest
@@ -123,16 +112,11 @@ final class MergeScriptsTest {
             .orElseThrow()
             .getValue();
 
-    assertThatThrownBy(() -> play(script, Set.of(rule), false)).isInstanceOf(AssertionError.class);
+    assertThatThrownBy(() -> play(script, Set.of(rule))).isInstanceOf(AssertionError.class);
   }
 
-  private void play(List<String> lines, Set<MergeRule> leftOut, boolean decided) throws Exception {
-    String own = decided ? "decided: " : "repaired: ";
-    List<String> script =
-        lines.stream()
-            .filter(line -> !line.startsWith(decided ? "repaired: " : "decided: "))
-            .map(line -> line.startsWith(own) ? line.substring(own.length()) : line)
-            .toList();
+  private void play(List<String> script, Set<MergeRule> leftOut) throws Exception {
+    formatFive = script.contains("format 5") || script.contains("format 3");
     try (MergingCluster cluster =
         new MergingCluster(
             directory,
@@ -144,15 +128,17 @@ final class MergeScriptsTest {
                     .withMerging("counter user.n", leftOut)
                     .sendingAs(
                         new FormerSender(
-                            () -> lagging.contains(node.id), script.contains("format 3"))))) {
-      cluster.logs.decided = decided;
+                            () -> lagging.contains(node.id),
+                            () -> formatFive && script.contains("format 3")))
+                    .decidingIf(() -> !formatFive && lagging.isEmpty()))) {
+
       for (String line : script) {
         play(cluster, line);
       }
       cluster.rest();
       var unused = cluster.converged(TABLES);
       if (script.contains("feed")) {
-        Path restored = cluster.checkFeed(TABLES, script.contains("feed waits"));
+        Path restored = cluster.checkFeed(TABLES);
         try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + restored)) {
           for (String line : script) {
             if (line.startsWith("restored ")) {
@@ -171,7 +157,8 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "repaired", "feed", "restored", "blocks", "format" -> cluster.rest();
+      case "rest", "feed", "restored", "blocks", "format" -> cluster.rest();
+      case "switch" -> formatFive = false;
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
       case "resume" -> cluster.logs.resume();
@@ -203,6 +190,7 @@ final class MergeScriptsTest {
       case "sends" -> cluster.order(node.id);
       case "proposes" -> cluster.send(node.id);
       case "applies" -> node.catchUp();
+      case "insists" -> node.applyOverdue(() -> cluster.order(node.id));
       case "fails" -> node.failToApply();
       case "races" -> race(node, cluster.file(node.id), words[2]);
       case "overlaps" -> overlap(node, cluster.file(node.id), words[2]);

@@ -2,8 +2,14 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.replication.ChunkListener;
+import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.node.replication.order.EntryParser;
+import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.raft.LogId;
+import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -21,9 +27,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 
 /**
  * Three nodes on SQLite files whose tables merge, each with its application's connection. Confined
@@ -111,6 +117,7 @@ final class MergingCluster implements AutoCloseable {
       }
       nodes.forEach(MigratingNode::catchUp);
       nodes.forEach(this::rollBack);
+      nodes.forEach(node -> node.recoverMirror(nodes));
       if (nodes.stream().allMatch(MigratingNode::isQuiet)
           && nodes.stream().noneMatch(node -> node.compare(nodes))) {
         return;
@@ -171,26 +178,17 @@ final class MergingCluster implements AutoCloseable {
    * @return the restored file
    */
   Path checkFeed(List<String> tables) throws SQLException, IOException {
-    return checkFeed(tables, false);
-  }
 
-  /**
-   * @param waits whether the feed ends in a wait for a repair that never comes
-   */
-  Path checkFeed(List<String> tables, boolean waits) throws SQLException, IOException {
     Path first = place.resolve("first.db");
     try (Connection file = open(first)) {
       Shop.execute(file, schema);
     }
     node(1).firstPolicy().saveAsFirst(first);
-    Path restored = FeedCheck.snapshotOf(first);
+    // A feed begins anew at a seed.
+    Path restored =
+        hasSeed() ? node(1).snapshot(place.resolve("seeded.db")) : FeedCheck.snapshotOf(first);
     Path mirror = Files.copy(restored, place.resolve("mirror.db"));
-    OptionalLong waiting = new FeedCheck(place, logs).unrepairedSince(mirror);
-    assertThat(waiting.isPresent()).as("the feed waits").isEqualTo(waits);
-    if (waits) {
-      node(1).releaseFeed(waiting.getAsLong());
-      rest();
-    }
+
     try (Replay replay = new Replay(restored, TablePatterns.NONE)) {
       for (FeedPiece piece : new FeedCheck(place, logs).follow(mirror, () -> false)) {
         replay.apply(piece);
@@ -216,6 +214,22 @@ final class MergingCluster implements AutoCloseable {
           .as("orphans in the feed at position %d", piece.getPosition())
           .isSubsetOf(Shop.read(file(1), orphans));
     }
+  }
+
+  boolean hasSeed() {
+    SharedLogs.Copy log = logs.new Copy();
+    log.deliver(
+        Integer.MAX_VALUE,
+        new ChunkListener(new ChunkIndex(node(1).store()::state, ProtocolRules.ALL)));
+    return LongStream.rangeClosed(0, log.committed(LogId.ORDER))
+        .anyMatch(
+            index ->
+                log.read(LogId.ORDER, index) instanceof OrderedLogs.Entry entry
+                    && EntryParser.orderLogEntry(index, entry.bytes())
+                        .orElseThrow()
+                        .getItemsList()
+                        .stream()
+                        .anyMatch(item -> item.getRecord().getFence().hasSeed()));
   }
 
   @Override

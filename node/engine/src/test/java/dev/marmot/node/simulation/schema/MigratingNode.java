@@ -11,6 +11,7 @@ import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.apply.Applier;
+import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -43,6 +44,8 @@ import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.settings.SharedOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -50,7 +53,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -78,12 +83,14 @@ final class MigratingNode implements AutoCloseable {
   private boolean holds;
 
   private boolean failsCommit;
+  private BooleanSupplier patience = () -> false;
   private long freeBytes = Long.MAX_VALUE;
 
   private boolean standsStill;
   private boolean powerLosses = true;
   private OriginOptions sending = OPTIONS;
-  private FormerSender sender = new FormerSender(() -> false, false);
+  private BooleanSupplier decides = () -> true;
+  private FormerSender sender = new FormerSender(() -> false, () -> false);
   private ProtocolRules rules = ProtocolRules.ALL;
   private MergePolicy firstPolicy = MergePolicy.OVERWRITE;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
@@ -181,6 +188,12 @@ final class MigratingNode implements AutoCloseable {
     return this;
   }
 
+  /** Sends records of format 5 while this is false. */
+  MigratingNode decidingIf(BooleanSupplier condition) {
+    decides = condition;
+    return this;
+  }
+
   MergePolicy firstPolicy() {
     return firstPolicy;
   }
@@ -188,10 +201,6 @@ final class MigratingNode implements AutoCloseable {
   void changePolicy(String added) {
     MergePolicy next = store().policy().present().changed(PolicyRule.parse(added), List.of());
     life().origin().propose(Fence.newBuilder().setPolicy(next.text()).build());
-  }
-
-  void releaseFeed(long since) {
-    life().origin().propose(Fence.newBuilder().setReleaseFeed(since).build());
   }
 
   void changeSettings(SharedOptions options) {
@@ -212,6 +221,13 @@ final class MigratingNode implements AutoCloseable {
             MAX_ROWS,
             rules),
         Donation.Purpose.ANOTHER_NODE);
+  }
+
+  /** A snapshot at the file's position. */
+  Path snapshot(Path target) throws IOException {
+    try (StagedReplica staged = store().stage()) {
+      return Files.move(SqliteSnapshot.of(staged.seal()).path(), target);
+    }
   }
 
   void install(Snapshot snapshot) {
@@ -264,7 +280,11 @@ final class MigratingNode implements AutoCloseable {
             rules);
     applier.follow(mirror);
     DecidedAhead decided =
-        new DecidedAhead(copy, applier::state, () -> standsStill, ProtocolRules.ALL);
+        new DecidedAhead(
+            copy,
+            applier::state,
+            () -> standsStill || mirror.lack().isPresent(),
+            ProtocolRules.ALL);
     Origin origin =
         new Origin(
             id,
@@ -276,6 +296,7 @@ final class MigratingNode implements AutoCloseable {
             sending,
             rules,
             () -> {});
+    origin.decideIf(() -> decides.getAsBoolean());
     life = new Life(copy, real, interrupted, chunks, mirror, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();
@@ -335,6 +356,12 @@ final class MigratingNode implements AutoCloseable {
   void send(long now) {
     guarded(
         () -> {
+          if (decides.getAsBoolean()) {
+            life()
+                .mirror()
+                .dueFence(life().origin().progress().epoch())
+                .ifPresent(life().origin()::propose);
+          }
           life().origin().step(now);
           if (life().origin().withholds()) {
             life().applier().fencing().suspect();
@@ -375,6 +402,21 @@ final class MigratingNode implements AutoCloseable {
     }
   }
 
+  /**
+   * Applies one transaction, which keeps the write lock for a deferred row while that step runs.
+   */
+  void applyOverdue(Runnable meanwhile) {
+    patience =
+        () -> {
+          meanwhile.run();
+          deliver(Integer.MAX_VALUE);
+          return true;
+        };
+    deliver(Integer.MAX_VALUE);
+    step();
+    patience = () -> false;
+  }
+
   /** Applies a transaction that fails just before its commit, as on a full disk. */
   void failToApply() {
     failsCommit = true;
@@ -392,6 +434,7 @@ final class MigratingNode implements AutoCloseable {
     return now.origin().progress().inFlight() == 0
         && hasSentAll()
         && !now.applier().fencing().isDue()
+        && now.mirror().refusal().isEmpty()
         && now.applier().state().position() == now.store().state().position();
   }
 
@@ -410,6 +453,11 @@ final class MigratingNode implements AutoCloseable {
       if (failsCommit) {
         throw new IllegalStateException("the disk is full");
       }
+    }
+
+    @Override
+    public BooleanSupplier patienceFor(long position) {
+      return patience;
     }
 
     @Override
@@ -435,6 +483,39 @@ final class MigratingNode implements AutoCloseable {
     return done[0];
   }
 
+  /**
+   * What {@code Recovery} does for a node without a mirror: takes a snapshot, or else seeds one.
+   */
+  void recoverMirror(List<MigratingNode> all) {
+    OptionalLong needed =
+        isUp()
+            ? mirror().lack().map(MirrorGate.Lack::snapshot).orElse(OptionalLong.empty())
+            : OptionalLong.empty();
+    if (needed.isEmpty()) {
+      return;
+    }
+    List<MigratingNode> up = all.stream().filter(MigratingNode::isUp).toList();
+    if (up.stream().allMatch(MigratingNode::hasLostMirror)) {
+      if (decides.getAsBoolean() && 2 * up.size() > all.size()) {
+        mirror().seed(committed());
+      }
+      return;
+    }
+    var unused =
+        up.stream()
+            .filter(donor -> donor.applier().state().position() >= needed.getAsLong())
+            .anyMatch(this::install);
+  }
+
+  /** The end of the order log, as far as this node knows. */
+  long committed() {
+    return life().copy().committed(LogId.ORDER);
+  }
+
+  private boolean hasLostMirror() {
+    return mirror().lack().filter(MirrorGate.Lack::lost).isPresent();
+  }
+
   private void guarded(Runnable part) {
     try {
       part.run();
@@ -451,6 +532,7 @@ final class MigratingNode implements AutoCloseable {
   boolean isQuiet() {
     Life now = life();
     return now.copy().isCurrent()
+        && now.mirror().refusal().isEmpty()
         && now.applier().state().position() == now.copy().committed(LogId.ORDER)
         && now.store().state().position() == now.copy().committed(LogId.ORDER)
         && now.origin().progress().ready()
@@ -463,13 +545,14 @@ final class MigratingNode implements AutoCloseable {
     if (life == null) {
       return "n" + id + " is down";
     }
-    return "n%d: position %d of %d, in flight %d, sent to %d"
+    return "n%d: position %d of %d, in flight %d, sent to %d%s"
         .formatted(
             id,
             life.store().state().position(),
             life.copy().committed(LogId.ORDER),
             life.origin().progress().inFlight(),
-            life.store().state().lastOf(id).maxSeq());
+            life.store().state().lastOf(id).maxSeq(),
+            life.mirror().refusal().map(why -> ", " + why).orElse(""));
   }
 
   /**

@@ -286,6 +286,7 @@ final class MigrationsTrial {
         }
         note(node);
       }
+      nodes.forEach(node -> node.recoverMirror(nodes));
       if (nodes.stream().allMatch(MigratingNode::isQuiet)
           && nodes.stream().noneMatch(node -> node.compare(nodes))) {
         return;

@@ -86,6 +86,7 @@ final class PlainFileTrial implements AutoCloseable {
           node.settle();
         }
       }
+      up.forEach(node -> node.recoverMirror(nodes));
       if (up.stream().allMatch(MigratingNode::isQuiet)
           && up.stream().noneMatch(node -> node.compare(up))) {
         return;

@@ -33,7 +33,10 @@ final class RaceTrial implements AutoCloseable {
   private final List<RaceTable> tables = new ArrayList<>();
   private final Random random;
   private final MergingCluster cluster;
-  private final boolean decided;
+
+  /** Whether the records are still those of format 5. */
+  private boolean former;
+
   private long born = 1;
 
   /** The conflict entries of earlier races. A pending write is logged at any free position. */
@@ -65,12 +68,11 @@ final class RaceTrial implements AutoCloseable {
   private record Row(String table, String text, long counter, String parent) {}
 
   /**
-   * @param decided whether the mirror decides; otherwise nodes repair, and may show orphans
-   *     meanwhile
+   * @param former whether the first race is one that upgraded nodes meet in a cluster of format 5
    */
-  RaceTrial(Path place, long seed, boolean decided) throws SQLException {
+  RaceTrial(Path place, long seed, boolean former) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
-    this.decided = decided;
+    this.former = former;
     for (int i = 1 + random.nextInt(3); i > 0; i--) {
       tables.add(RaceTable.generate(random, tables));
     }
@@ -87,8 +89,8 @@ final class RaceTrial implements AutoCloseable {
             node ->
                 (seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withWholeTransactions()
+                    .decidingIf(() -> !this.former)
                     .withMerging(counters, Set.of()));
-    cluster.logs.decided = decided;
   }
 
   private String schema() {
@@ -110,6 +112,10 @@ final class RaceTrial implements AutoCloseable {
     try {
       for (int left = 8 + random.nextInt(24); left > 0; left--) {
         step(1 + random.nextInt(3));
+      }
+      if (former) {
+        cluster.rest();
+        former = false;
       }
       cluster.rest();
       var unused = cluster.converged(tables.stream().map(RaceTable::name).toList());
@@ -153,11 +159,19 @@ final class RaceTrial implements AutoCloseable {
       steps.add(id + " stops\n" + id + " starts");
       node.kill();
       node.start();
+    } else if (choice < 77) {
+      int donor = 1 + (id + random.nextInt(2)) % 3;
+      steps.add("%1$d sends\n%1$d applies\n%1$d donates\n%2$d installs".formatted(donor, id));
+      cluster.order(donor);
+      cluster.node(donor).catchUp();
+      if (!former && node.install(cluster.node(donor))) {
+        expect(orphans(cluster.file(id)).isEmpty(), "an orphan after a snapshot", id);
+      }
     } else {
       steps.add(id + " applies");
       long logged = node.store().newestSeq();
       node.catchUp();
-      if (decided) {
+      if (!former) {
         expect(node.store().newestSeq() == logged, "a write of Marmot's own", id);
         expect(orphans(cluster.file(id)).isEmpty(), "an orphan in a file", id);
       }
@@ -237,7 +251,7 @@ final class RaceTrial implements AutoCloseable {
         Row one =
             new Row(
                 table.name(), row.get(1), Long.parseLong(row.get(2)), String.valueOf(row.get(3)));
-        expect(rows.put(row.get(0), one) == null || !decided, "a doubled row", row.get(0));
+        expect(rows.put(row.get(0), one) == null, "a doubled row", row.get(0));
       }
     }
     return rows;

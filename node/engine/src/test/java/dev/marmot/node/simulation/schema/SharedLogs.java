@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryParser;
 import dev.marmot.proto.v1.OrderItem;
-import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
@@ -28,9 +27,6 @@ import java.util.stream.Collectors;
 final class SharedLogs {
   /** As while their copies are opened again. */
   boolean shardsUnreadable;
-
-  /** Whether the records that are committed say that the mirror decides. */
-  boolean decided;
 
   private static final long TERM = 1;
   private static final int SHARDS = 2;
@@ -56,19 +52,11 @@ final class SharedLogs {
     }
     Proposal proposal = proposals.remove(random.nextInt(proposals.size()));
     List<ByteString> log = logs.get(proposal.log().number());
-    log.add(decided && proposal.log().isOrderLog() ? decided(proposal.entry()) : proposal.entry());
+    log.add(proposal.entry());
     if (proposal.from().alive) {
       proposal.answer().complete(new LogPosition(TERM, log.size() - 1L));
     }
     return true;
-  }
-
-  private static ByteString decided(ByteString bytes) {
-    OrderLogEntry.Builder entry = EntryParser.orderLogEntry(0, bytes).orElseThrow().toBuilder();
-    entry.getItemsBuilderList().stream()
-        .filter(OrderItem.Builder::hasRecord)
-        .forEach(item -> item.getRecordBuilder().setDecided(true));
-    return entry.build().toByteString();
   }
 
   /** Later proposals overtake the present ones, until {@link #resume}. */

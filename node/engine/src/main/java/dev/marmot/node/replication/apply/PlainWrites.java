@@ -1,0 +1,91 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.Constraints;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowRefusedException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Writes the rows that no constraint can keep out, without reading them and several at a time.
+ * Confined to one change set.
+ */
+record PlainWrites(ApplyTransaction tx) {
+  private Constraints constraints() {
+    return tx.merging().orElseThrow().constraints();
+  }
+
+  /** Of a change set that is not contended; returns the rows of the tables that need more. */
+  List<RowImage> inMirror(List<RowImage> rows, Applying applying) {
+    Map<String, List<RowImage>> byTable = new LinkedHashMap<>();
+    rows.forEach(row -> byTable.computeIfAbsent(row.table(), it -> new ArrayList<>()).add(row));
+    List<RowImage> left = new ArrayList<>();
+    for (List<RowImage> images : byTable.values()) {
+      List<ReplicaRow> table = images.stream().map(tx::row).toList();
+      if (table.get(0).hasUniqueIndexes() || table.get(0).isWrittenLast() || makesHistory(table)) {
+        left.addAll(images);
+      } else {
+        write(table, applying.changes().origin());
+      }
+    }
+    return left;
+  }
+
+  /** Whether one of a table's rows may leave its key or change a reference. */
+  private boolean makesHistory(List<ReplicaRow> table) {
+    RowImage first = table.get(0).image();
+    boolean referenced = !constraints().to(first.table()).isEmpty();
+    Set<Integer> references = new HashSet<>();
+    constraints()
+        .from(first.table())
+        .forEach(it -> references.addAll(Draft.columns(first, it.places())));
+    for (ReplicaRow row : table) {
+      RowImage image = row.image();
+      Edit edit = image.edit();
+      boolean matters;
+      if (image.tombstone() || !edit.newKey().isEmpty()) {
+        matters = true;
+      } else if (edit.hasBeforeImage() && edit.kind() != Edit.Kind.UPSERT) {
+        matters = edit.former().stream().anyMatch(it -> references.contains(it.column()));
+      } else {
+        boolean isNew = image.movable() || image.ownership() != RowImage.KeyOwnership.NONE;
+        matters = (referenced || !references.isEmpty()) && !isNew && row.stored().isPresent();
+      }
+      if (matters) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * @param origin named by the rows that are rejected
+   */
+  void write(List<ReplicaRow> rows, int origin) {
+    List<ReplicaRow> stored = new ArrayList<>(rows.size());
+    for (ReplicaRow row : rows) {
+      row.unhold();
+      if (!row.image().tombstone()) {
+        stored.add(row);
+        continue;
+      }
+      try {
+        row.delete();
+      } catch (RowRefusedException e) {
+        row.hold(origin, e.reason());
+      }
+    }
+
+    tx.writeAhead(stored);
+    for (ReplicaRow row : stored) {
+      RowWrites.store(row, origin);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package dev.marmot.sqlite.apply;
+
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.table.RowReader;
+import dev.marmot.sqlite.table.RowReader.StoredRow;
+import java.sql.SQLException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/**
+ * Finds the ordered rows of merging tables that a schema change refuses. Confined to its
+ * transaction.
+ */
+record RefusedBySchema(SqliteTransaction tx, WriteSide side, MigrationState migration) {
+  List<RowImage> find(int origin, LongPredicate unseen) throws SQLException {
+    MergeTarget target = tx.merging().orElseThrow();
+    Map<Long, RowImage> found = new LinkedHashMap<>();
+    tx.forEachWaiting(
+        origin,
+        held -> {
+          RowImage row = tx.row(held.image()).image().content();
+          found.put(row.keyHash(), row);
+        });
+    Set<Long> checked = migration.tablesWithNewChecks();
+    for (TableSchema schema : side.tables().schema().tables().values()) {
+      if (checked.contains(schema.identity()) && target.merges(schema.name())) {
+        TableWriter table = Objects.requireNonNull(side.tables().named(schema.name()));
+        try (RowReader reader = new RowReader(side.connection(), schema, side.maxRowBytes());
+            Query all = new Query(side.connection(), reader.selectAll())) {
+          all.forEach(
+              next -> {
+                StoredRow stored = reader.read(next);
+                if (stored.whole() && !stored.key().contains(SqliteValue.Null.NULL)) {
+                  RowImage row =
+                      table.image(stored, table.keys().keyHash(table.keys().encode(stored.key())));
+                  if (unseen.test(row.keyHash()) && target.violatesCheck(tx.row(row))) {
+                    found.put(row.keyHash(), row);
+                  }
+                }
+              });
+        }
+      }
+    }
+    return found.values().stream()
+        .filter(row -> target.merges(row.table()) && target.groups(tx.row(row)).isPresent())
+        .toList();
+  }
+}

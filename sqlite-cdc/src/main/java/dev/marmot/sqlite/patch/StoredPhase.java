@@ -1,0 +1,29 @@
+package dev.marmot.sqlite.patch;
+
+import dev.marmot.sqlite.MergePhase;
+import dev.marmot.sqlite.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.db.Statements;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Reads the {@link MergePhase} of a file, a mirror or a snapshot. Pure functions of a connection.
+ */
+public final class StoredPhase {
+  private StoredPhase() {}
+
+  public static MergePhase load(Connection file) throws SQLException {
+    return Statements.text(
+            file, "SELECT value FROM main.__marmot_meta WHERE key='" + MergePhase.KEY + "'")
+        .map(MergePhase::parse)
+        .orElse(MergePhase.NONE);
+  }
+
+  /** See {@link MergePolicy#needsMirror}. */
+  public static boolean needsMirror(Connection file, StoreOptions options) throws SQLException {
+    return MergePolicy.load(file)
+        .orElse(MergePolicy.OVERWRITE)
+        .needsMirror(options, Bookkeeping.load(file).writers().hasOneWriter(), load(file));
+  }
+}
