@@ -7,7 +7,7 @@ from urllib.parse import quote
 from ..cluster import Cluster, new_nodes
 from ..command import expect
 from ..node import Node, wait
-from . import load
+from . import contention, load
 from .oracle import Oracle, rows
 from .primary import make_primary
 from .steps import SCHEMA, expect_newest_format, kill_first_start
@@ -62,7 +62,8 @@ def _upgrade_primaries(cluster: Cluster, loads: Loads) -> None:
 def _expect_losers(node: Node, wanted: list[str]) -> None:
     """An error unless exactly these values lost."""
     def losers() -> list[str]:
-        return sorted(" ".join(column["value"] for column in entry["losing"]) for entry in node.conflicts())
+        return sorted(" ".join(column["value"] for column in entry["losing"]) for entry in node.conflicts()
+                      if entry["table"] not in contention.TABLES)
     try:
         wait(lambda: len(losers()) >= len(wanted), "the conflicts", 30)
     finally:
@@ -75,7 +76,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
     oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + load.SCHEMA + SHELVES)
     for node in nodes:
         node.launcher = old
-        node.create(SCHEMA + load.SCHEMA + SHELVES)
+        node.create(SCHEMA + load.SCHEMA + SHELVES + contention.SCHEMA)
     with Cluster(nodes) as cluster:
         cluster.start()
         await_newest_format(nodes)
@@ -84,6 +85,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
         losers: list[str] = []
         with contextlib.ExitStack() as running:
             loads = {node: running.enter_context(load.Load(node, has_primary)) for node in nodes}
+            racers = [running.enter_context(contention.Contention(node, False)) for node in nodes if not has_primary]
             if has_primary:
                 _upgrade_primaries(cluster, loads)
             else:
@@ -95,6 +97,7 @@ def check(home: str, old: str, has_primary: bool) -> None:
         print(f"  the applications committed {len(commits)} transactions", flush=True)
         for node in nodes:
             barrier(node)
+        contention.check(nodes, sum(len(racer.commits) for racer in racers))
         oracle.write(three, "ALTER TABLE item ADD COLUMN added DEFAULT 'after the upgrade'")
         barrier(three)
         oracle.check(nodes)
