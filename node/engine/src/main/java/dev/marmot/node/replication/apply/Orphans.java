@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * to one change set.
  */
 final class Orphans {
-  private final ApplyTransaction tx;
   private final WriterWindow window;
   private final ChangeSet changes;
   private final Collisions collisions;
@@ -34,7 +33,6 @@ final class Orphans {
       ChangeSet changes,
       Collisions collisions,
       int self) {
-    this.tx = tx;
     this.merging = tx.merging();
     this.window = window;
     this.changes = changes;
