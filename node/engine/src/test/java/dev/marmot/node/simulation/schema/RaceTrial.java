@@ -132,6 +132,7 @@ final class RaceTrial implements AutoCloseable {
   }
 
   private void fill() throws SQLException {
+    long first = born;
     for (RaceTable table : tables) {
       String count = "SELECT count(*) FROM " + table.name();
       for (int i = 0;
@@ -141,7 +142,9 @@ final class RaceTrial implements AutoCloseable {
         commit(1, table.insert(random, choices(1, table)));
       }
     }
-    cluster.rest();
+    if (born > first) {
+      cluster.rest();
+    }
   }
 
   private void step(int id) throws SQLException {
