@@ -227,7 +227,10 @@ final class Comparison {
     }
     return members.stream()
         .mapToInt(
-            node -> node == self ? ClusterFormat.SUPPORTED : known.get(node).getSupportedFormat())
+            node ->
+                node == self
+                    ? ClusterFormat.SUPPORTED
+                    : Objects.requireNonNull(known.get(node)).getSupportedFormat())
         .min();
   }
 

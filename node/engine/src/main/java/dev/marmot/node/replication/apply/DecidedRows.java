@@ -170,7 +170,22 @@ final class DecidedRows {
       return all;
     }
     Set<Long> without = keys(joined(decision.kept(), corrections()));
-    return all.stream().filter(it -> !without.contains(it.keyHash())).toList();
+    Map<Long, RowImage> merged = Follower.byKey(decision.merged());
+    return all.stream()
+        .filter(it -> !without.contains(it.keyHash()))
+        .flatMap(
+            sent -> {
+              RowImage now = merged.getOrDefault(sent.keyHash(), sent);
+              return joins(sent, now)
+                  ? Stream.of(now, WriterWindow.joined(now, applying.changes()))
+                  : Stream.of(sent);
+            })
+        .toList();
+  }
+
+  /** Whether an insert has become an update of the row that had its key. */
+  static boolean joins(RowImage sent, RowImage ordered) {
+    return sent.edit().kind() == Edit.Kind.INSERT && ordered.edit().kind() == Edit.Kind.WHOLE;
   }
 
   /** The rules of format 5 leave no trace of a displaced row in the writer window. */

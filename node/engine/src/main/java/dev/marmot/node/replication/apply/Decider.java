@@ -356,6 +356,7 @@ final class Decider {
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> tx.row(it).stored().isPresent());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
+      outcomes.joins(row);
       return add(arrived, row);
     }
     Change change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));

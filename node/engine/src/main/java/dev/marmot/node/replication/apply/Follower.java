@@ -55,7 +55,12 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       long key = image.keyHash();
       RowImage now = derived.remove(key);
       RowImage unchanged = kept.get(key);
-      if (now == null && unchanged != null) {
+      if (now != null && !now.edit().replaces()) {
+        now =
+            applying.own()
+                ? ineffective(image, now.content())
+                : withReplacement(now.content(), Edit.NONE);
+      } else if (now == null && unchanged != null) {
         now = applying.own() ? ineffective(image, unchanged) : untaken(unchanged);
       } else if (now == null) {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
@@ -64,7 +69,8 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
           plain.add(row);
           continue;
         }
-        Edit edit = now.edit().replaces() ? now.edit() : image.edit();
+        Edit edit =
+            now.edit().replaces() || DecidedRows.joins(image, now) ? now.edit() : image.edit();
         now = applying.own() ? now.content() : withReplacement(now.content(), edit);
       }
       if (now != null) {
@@ -121,7 +127,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         : null;
   }
 
-  private static Map<Long, RowImage> byKey(List<RowImage> rows) {
+  static Map<Long, RowImage> byKey(List<RowImage> rows) {
     Map<Long, RowImage> found = new LinkedHashMap<>();
     rows.forEach(row -> found.put(row.keyHash(), row));
     return found;

@@ -1,4 +1,6 @@
 package dev.marmot.node.replication.apply;
+import java.util.HashSet;
+import java.util.Set;
 
 import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
@@ -24,6 +26,9 @@ final class Outcomes {
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
   private final List<Sent> redirected = new ArrayList<>();
   private final List<Conflict> conflicts = new ArrayList<>();
+
+  /** The key hashes of the inserts that mean the ordered row. */
+  private final Set<Long> joining = new HashSet<>();
 
   /**
    * @param effective false if the mirror has not used it under its key
@@ -60,6 +65,11 @@ final class Outcomes {
     conflicts.add(entry);
   }
 
+/** An insert is an update of the row that has its key, so concurrent updates of that stay. */
+  void joins(RowImage insert) {
+    joining.add(insert.keyHash());
+  }
+
   Decision decision() {
     Fit fit = draft.fit();
     List<RowImage> merged = new ArrayList<>();
@@ -78,7 +88,9 @@ final class Outcomes {
         continue;
       }
       RowImage net = derived.remove(image.keyHash());
-      if (!changed && !(row.effective() && isAsResolved(row, now))) {
+      if (joining.contains(image.keyHash()) && !now.tombstone() && isOwnWork(row, now)) {
+        merged.add(now.content().edited(Edit.WHOLE, false));
+      } else if (!changed && !(row.effective() && isAsResolved(row, now))) {
         kept.add(row.change().map(it -> linked(now, it)).orElse(now));
       } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
         merged.add(net);

@@ -93,14 +93,27 @@ public final class WriterWindow {
         && (other == null || other.position() < patch.position());
   }
 
-  /**
+/**
    * The last write that may have replaced the row, if it is another file's and comes after a
-   * position.
+   * position, and this file has not {@linkplain #joined joined} that row since.
    */
   @Nullable WriterEntry unseenReplacer(long keyHash, long base, int origin, long file) {
     sort();
     WriterEntry last = replacers.get(keyHash);
-    return last != null && last.position() > base && !isOf(last, origin, file) ? last : null;
+    if (last == null || last.position() <= base || isOf(last, origin, file)) {
+      return null;
+    }
+    WriterEntry joined = newest.get(joinedHash(keyHash, origin, file));
+    return joined != null && joined.position() > last.position() ? null : last;
+  }
+
+  /** The write that stands for: the origin's row under this key is the ordered one from now on. */
+  static RowImage joined(RowImage row, ChangeSet changes) {
+    return row.under(row.key(), joinedHash(row.keyHash(), changes.origin(), changes.file()));
+  }
+
+  private static long joinedHash(long keyHash, int origin, long file) {
+    return ~keyHash + 31 * file + origin;
   }
 
   /** The position of that write if it is an insert; otherwise -1. */

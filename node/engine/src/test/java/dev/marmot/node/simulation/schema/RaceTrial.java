@@ -354,12 +354,13 @@ final class RaceTrial implements AutoCloseable {
         .forEach(
             it ->
                 story.append(
-                    "%s %s %s %s at %d\n"
+                    "%s %s %s %s of %s at %d\n"
                         .formatted(
                             it.reason(),
                             it.losing().table(),
                             it.losing().key(),
                             it.lostColumns(),
+                            it.losing().values(),
                             it.position() - start)));
     return story.toString();
   }
