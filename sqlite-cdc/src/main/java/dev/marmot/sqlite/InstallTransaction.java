@@ -130,6 +130,11 @@ public interface InstallTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("this store does not merge");
   }
 
+/** The events in the snapshot's history that concern a key, oldest first. The same. */
+  default List<DecisionLog.Event> events(long keyHash) {
+    throw new UnsupportedOperationException("this store does not merge");
+  }
+
   /** {@link #replaceRows} leaves this key alone, although it is not pending. The same. */
   default void keep(RowImage key) {
     throw new UnsupportedOperationException("this store does not merge");

@@ -1,4 +1,7 @@
 package dev.marmot.sqlite.content;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.atomic.AtomicReference;
 
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -43,12 +46,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InitialContent implements AutoCloseable {
   private static final Duration LOCK_WAIT = Duration.ofMillis(250);
+  private static final Logger log = LoggerFactory.getLogger(InitialContent.class);
+
+  /** A checkpoint that is running at so many checks in a row waits for a reader. */
+  private static final int CHECKPOINT_CHECKS = 3;
+
+  private static final long CHECK_PAUSE_MILLIS = 100;
+
 
   private final DatabaseFile file;
   private final TablePatterns excluded;
   private final Consumer<String> progress;
   private @Nullable Reader reader;
-  private @Nullable Connection moment;
+  private final AtomicReference<@Nullable Connection> moment = new AtomicReference<>();
 
   private record Reader(Thread thread, Future<List<TableContent>> tables) {}
 
@@ -66,10 +76,16 @@ public final class InitialContent implements AutoCloseable {
   /** Begins to read; nobody can write meanwhile. */
   public void begin() throws SQLException {
     close();
-    moment = beginReading();
+    moment.set(beginReading());
     Connection connection = beginReading();
     FutureTask<List<TableContent>> tables = new FutureTask<>(() -> read(connection));
-    Thread thread = new Thread(tables, "first-content");
+    Thread thread =
+        new Thread(
+            () -> {
+              tables.run();
+              yieldToCheckpoint();
+            },
+            "first-content");
     thread.setDaemon(true);
     thread.start();
     reader = new Reader(thread, tables);
@@ -88,12 +104,41 @@ public final class InitialContent implements AutoCloseable {
     }
   }
 
-  /**
-   * A read transaction at that moment, until this is closed; empty if the moment was in an earlier
-   * process.
+/**
+   * Hands over a read transaction at that moment, which the caller closes before it next needs the
+   * write lock. Empty if the moment was in an earlier process, or a checkpoint has needed its end.
    */
-  public Optional<Connection> moment() {
-    return Optional.ofNullable(moment);
+  public Optional<Connection> takeMoment() {
+    return Optional.ofNullable(moment.getAndSet(null));
+  }
+
+  /** A checkpoint that waits for readers keeps the write lock, so the store could not go on. */
+  private void yieldToCheckpoint() {
+    try (Connection connection = file.connect()) {
+      int busy = 0;
+      while (moment.get() != null && busy < CHECKPOINT_CHECKS) {
+        Thread.sleep(CHECK_PAUSE_MILLIS);
+        boolean free = Statements.number(connection, "PRAGMA main.wal_checkpoint(PASSIVE)") == 0;
+        busy = free ? 0 : busy + 1;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (SQLException e) {
+      log.atDebug().setCause(e).log("cannot watch for checkpoints");
+    } finally {
+      endMoment();
+    }
+  }
+
+  private void endMoment() {
+    Connection open = moment.getAndSet(null);
+    try {
+      if (open != null) {
+        open.close();
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("end the reading of " + file.path(), e);
+    }
   }
 
   /**
@@ -136,15 +181,15 @@ public final class InitialContent implements AutoCloseable {
 
   private void beginAnew() throws SQLException {
     try (Connection writing = file.connect();
-        Statement log = writing.createStatement()) {
+        Statement statement = writing.createStatement()) {
       var unused =
           Waiting.immediately(
               writing,
               "begin to log changes",
               () -> {
                 begin();
-                log.execute("DELETE FROM main.__marmot_held_back");
-                return log.execute("DELETE FROM main.__marmot_change_log");
+                statement.execute("DELETE FROM main.__marmot_held_back");
+                return statement.execute("DELETE FROM main.__marmot_change_log");
               });
     }
   }
@@ -162,12 +207,7 @@ public final class InitialContent implements AutoCloseable {
         Thread.currentThread().interrupt(); // it ends by itself
       }
     }
-    Connection open = moment;
-    try (open) {
-      moment = null;
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("end the reading of " + file.path(), e);
-    }
+    endMoment();
   }
 
   private static boolean counts(List<SqliteValue> key) {

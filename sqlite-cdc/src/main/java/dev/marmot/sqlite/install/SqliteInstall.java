@@ -1,4 +1,6 @@
 package dev.marmot.sqlite.install;
+import dev.marmot.sqlite.snapshot.CarriedHistory;
+import dev.marmot.sqlite.DecisionLog;
 
 import dev.marmot.proto.v1.IndexState;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -331,6 +333,12 @@ public final class SqliteInstall implements InstallTransaction {
   @Override
   public List<RowImage> colliders(RowImage row) {
     return transaction.get("read what collides in the snapshot", () -> pending.colliders(row));
+  }
+
+@Override
+  public List<DecisionLog.Event> events(long keyHash) {
+    return transaction.get(
+        "read the snapshot's history", () -> CarriedHistory.events(differences.reading(), keyHash));
   }
 
   @Override

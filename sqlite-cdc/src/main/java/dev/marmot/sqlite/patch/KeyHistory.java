@@ -465,6 +465,14 @@ final class KeyHistory {
             image -> image != null && !image.tombstone() && image.edit().kind() != Edit.Kind.WHOLE);
   }
 
+/** Whether the key was written again after a version on its way in which its row has left it. */
+  boolean isTakenAgainAfter(long applied) {
+    return sent.stream()
+        .filter(version -> isWholeAfter(version, applied) && version.upTo() < newest)
+        .map(version -> unpack(version.image()))
+        .anyMatch(image -> image != null && image.tombstone());
+  }
+
   /** The row in the file is no longer based on such a version alone. */
   void rebased(long applied) {
 

@@ -23,6 +23,8 @@ public final class RowEvents {
   private static final String SELECT =
       "SELECT id,position,file,kind,before,after FROM __marmot__event ";
 
+  private static final String OF_KEY = SELECT + "WHERE former_key=?1 OR new_key=?1 ORDER BY id";
+
   /** The rows after a position; the newest are found without an index. */
   private static final String AFTER =
       "id>ifnull((SELECT id FROM __marmot__event WHERE position<=?1 ORDER BY id DESC LIMIT 1),0)";
@@ -39,7 +41,7 @@ public final class RowEvents {
   public RowEvents(Connection connection) throws SQLException {
     clear = new Query(connection, "DELETE FROM __marmot__event");
     add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
-    ofKey = new Query(connection, SELECT + "WHERE former_key=?1 OR new_key=?1 ORDER BY id");
+    ofKey = new Query(connection, OF_KEY);
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
     ofKind = new Query(connection, SELECT + "WHERE kind=?1 ORDER BY id");
     remove = new Query(connection, "DELETE FROM __marmot__event WHERE new_key=?1 AND kind=?2");
@@ -111,6 +113,13 @@ public final class RowEvents {
 
   public List<Event> ofKey(long keyHash) throws SQLException {
     return read(ofKey.bind(1, keyHash));
+  }
+
+/** The same on a connection that cannot write. */
+  public static List<Event> ofKey(Connection connection, long keyHash) throws SQLException {
+    try (Query query = new Query(connection, OF_KEY)) {
+      return read(query.bind(1, keyHash));
+    }
   }
 
   public List<Event> ofTable(String table, long after) throws SQLException {

@@ -1,4 +1,6 @@
 package dev.marmot.sqlite.snapshot;
+import java.util.List;
+import dev.marmot.sqlite.DecisionLog;
 
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
@@ -23,6 +25,12 @@ public final class CarriedHistory {
   private static boolean hasTable(Connection file) throws SQLException {
     return Statements.number(file, "SELECT 1 FROM main.sqlite_schema WHERE name='__marmot__event'")
         != 0;
+  }
+
+/** See {@link DecisionLog#ofKey}; none if the snapshot has no history. */
+  public static List<DecisionLog.Event> events(Connection snapshot, long keyHash)
+      throws SQLException {
+    return hasTable(snapshot) ? RowEvents.ofKey(snapshot, keyHash) : List.of();
   }
 
   /** Gives a copy the tables that the rules of a mirror write. */

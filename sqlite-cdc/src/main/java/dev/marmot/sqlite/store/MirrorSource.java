@@ -1,4 +1,6 @@
 package dev.marmot.sqlite.store;
+import dev.marmot.sqlite.db.SqliteReplicationException;
+import java.sql.SQLException;
 
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.InitialContent;
@@ -32,7 +34,11 @@ public final class MirrorSource {
 
   /** The same with the rows of a new cluster's file; empty unless this process has read them. */
   public Optional<Path> first(InitialContent content) {
-    return content.moment().isPresent() ? exact(content.moment()) : Optional.empty();
+    try (Connection moment = content.takeMoment().orElse(null)) {
+      return moment == null ? Optional.empty() : exact(Optional.of(moment));
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("end the first reading", e);
+    }
   }
 
   private Optional<Path> exact(Optional<Connection> first) {

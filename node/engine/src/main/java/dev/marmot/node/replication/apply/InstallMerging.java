@@ -1,4 +1,5 @@
 package dev.marmot.node.replication.apply;
+import java.util.HashMap;
 
 import com.google.common.base.Suppliers;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -58,6 +59,9 @@ final class InstallMerging {
 
   /** Local rows whose resends were cancelled; they may hold writes that no trigger saw. */
   private final List<RowImage> overridden = new ArrayList<>();
+
+  /** By the hash of a followed key, the key that its local row has in the snapshot. */
+  private final Map<Long, RowImage> newKeys = new HashMap<>();
 
   /**
    * @param writers the writer window of the snapshot
@@ -119,7 +123,21 @@ final class InstallMerging {
         || seen.flatMap(it -> install.ordered(image).filter(now -> !Change.same(it, now)))
             .isPresent()) {
       followed.add(seen.orElse(image), seen.isPresent() ? HAS_BASE : 0);
+      noteNewKey(row);
     }
+  }
+
+/** The file must not take a row under its new key while it keeps it under the former one. */
+  private void noteNewKey(ReplicaRow row) {
+    Optional<RowImage> deferred =
+        row.hidden()
+            .filter(it -> !it.edit().newKey().isEmpty())
+            .map(it -> tx.under(row.image().keyOnly(), it.edit().newKey()));
+    RowImage key = deferred.orElse(row.image());
+    Optional.ofNullable(replacer(key))
+        .flatMap(it -> RowHistory.newKey(key, mine.position(), mine.file(), install::events))
+        .or(() -> deferred)
+        .ifPresent(it -> newKeys.put(row.image().keyHash(), tx.row(it).image()));
   }
 
   /** Call before the other rows are replaced. */
@@ -133,6 +151,7 @@ final class InstallMerging {
             install.keep(key);
             followed.add(key.keyOnly(), 0);
             next.add(key.keyOnly());
+            noteNewKey(row);
           }
         };
     for (RowImage key : target.deferrals().keys()) {
@@ -142,6 +161,7 @@ final class InstallMerging {
         target.deferrals().remove(row);
       }
     }
+    List.copyOf(newKeys.values()).forEach(follow);
     local.forEachPage(PAGE_ROWS, page -> forEachTied(page, follow));
     while (!next.isEmpty()) {
       List<RowImage> page = List.copyOf(next);
@@ -164,6 +184,7 @@ final class InstallMerging {
     for (RowImage key : keys) {
       ReplicaRow row = tx.row(key);
       RowImage here = row.stored().orElse(key);
+      Optional.ofNullable(newKeys.get(key.keyHash())).ifPresent(visitor);
       if (!here.tombstone()) {
         install.colliders(here).forEach(visitor);
       }
@@ -227,6 +248,10 @@ final class InstallMerging {
   private RowImage marked(RowImage ordered, Optional<RowImage> seen) {
     WriterEntry replacer = replacer(ordered);
     Edit edit = ordered.tombstone() ? Edit.DELETE : Edit.INSERT;
+    RowImage newKey = newKeys.get(ordered.keyHash());
+    if (newKey != null) {
+      return ordered.edited(new Edit(edit.kind(), List.of(), newKey.key()), false);
+    }
     if (replacer != null && replacer.sort() != WriterEntry.Sort.OTHER) {
       return ordered.edited(edit, false);
     }

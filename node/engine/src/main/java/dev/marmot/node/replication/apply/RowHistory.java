@@ -1,4 +1,5 @@
 package dev.marmot.node.replication.apply;
+import java.util.function.LongFunction;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -161,14 +162,18 @@ final class RowHistory {
     return last.after().tombstone() && last.file() == 0;
   }
 
+private Event last(Event event) {
+    return last(event, log::ofKey);
+  }
+
   /** The newest event of the same row. */
-  private Event last(Event event) {
+  private static Event last(Event event, LongFunction<List<Event>> ofKey) {
     Event last = event;
     while (true) {
       long id = last.id();
       long hash = last.after().tombstone() ? grave(last).keyHash() : last.after().keyHash();
       Optional<Event> next =
-          log.ofKey(hash).stream()
+          ofKey.apply(hash).stream()
               .filter(it -> it.id() > id && !it.kind().isOfOrigin() && !isMark(it))
               .filter(it -> it.before().keyHash() == hash)
               .findFirst();
@@ -177,6 +182,19 @@ final class RowHistory {
       }
       last = next.get();
     }
+  }
+
+  /** The key to which another file has moved the row that had this one at a position. */
+  static Optional<RowImage> newKey(
+      RowImage key, long position, long file, LongFunction<List<Event>> ofKey) {
+    return ofKey.apply(key.keyHash()).stream()
+        .filter(it -> it.position() > position && !it.kind().isOfOrigin())
+        .filter(it -> it.before().keyHash() == key.keyHash() && leaves(it))
+        .findFirst()
+        .filter(it -> it.file() != file)
+        .map(it -> last(it, ofKey).after())
+        .filter(it -> !it.tombstone() && it.keyHash() != key.keyHash())
+        .map(RowImage::keyOnly);
   }
 
   /** Stands for the key of a deleted row, which a concurrent change of its key can bring back. */
