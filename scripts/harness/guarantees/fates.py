@@ -155,4 +155,5 @@ def _compete(history, op, other):
 
 def _unseen(history, loser, other):
     tx = history.op_tx[other.uid]
-    return tx.origin != loser.origin and tx.seen.get(loser.origin, 0) < loser.n
+    return tx.origin != loser.origin and (tx.seen.get(loser.origin, 0) < loser.n or any(
+        op.table == "name" and op.key in tx.deferred for op in loser.ops))

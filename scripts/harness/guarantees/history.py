@@ -33,7 +33,7 @@ class Tx:
 
     seen: for each other origin the newest transaction that was visible in the same transaction;
     effects: what it does to the rows that only its origin writes; acked: when the writer knew that
-    it is committed, None when the writer was killed before.
+    it is committed, None when the writer was killed before; deferred: see rows.read_deferred.
     """
     origin: int
     n: int
@@ -43,6 +43,7 @@ class Tx:
     ops: list = field(default_factory=list)
     kinds: list = field(default_factory=list)
     acked: float = None
+    deferred: tuple = ()
 
     @property
     def name(self):
@@ -52,7 +53,8 @@ class Tx:
     def of(line):
         return Tx(line["o"], line["n"], line["uid"], {int(o): n for o, n in line["seen"].items()},
                   line["effects"], [Op(t, k, uid, tuple(saw), image, tuple(unique))
-                                    for t, k, uid, saw, image, unique in line["ops"]], line["kinds"])
+                                    for t, k, uid, saw, image, unique in line["ops"]], line["kinds"],
+                  deferred=tuple(line.get("deferred", ())))
 
 
 @dataclass
@@ -60,13 +62,14 @@ class Snapshot:
     """What one read transaction on one node saw.
 
     parts: origin -> the rows that only this origin writes (see rows.read_parts); values: (table,
-    key, uid) of each row that all write; begin: taken before the transaction began.
+    key, uid) of each row that all write; begin: taken before the transaction began; deferred: see rows.read_deferred.
     """
     node: int
     begin: float
     position: int
     parts: dict
     values: list = field(default_factory=list)
+    deferred: tuple = ()
 
     def newest(self, origin):
         return self.parts[origin]["v"]
@@ -80,7 +83,7 @@ class Snapshot:
     def of(line):
         return Snapshot(line["node"], line["begin"], line["pos"],
                         {int(o): p for o, p in line["parts"].items()},
-                        [tuple(v) for v in line["values"]])
+                        [tuple(v) for v in line["values"]], tuple(line.get("deferred", ())))
 
 
 @dataclass(frozen=True)

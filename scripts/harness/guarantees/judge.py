@@ -166,13 +166,18 @@ def positions(snapshots):
 
 
 def stale(history, snapshots, undone=frozenset()):
-    """No row is visible together with a transaction that had seen and replaced it, unless an undo brought it back."""
+    """No row is visible together with a transaction that had seen and replaced it.
+
+    An undo can bring it back, and a file keeps it while the file lists its key as deferred.
+    """
     anomalies = []
     for snapshot in snapshots:
         for table, key, uid in snapshot.values:
             if uid not in history.ops:
                 anomalies.append(Anomaly("invented", f"{snapshot.name}: nobody wrote {uid} in {table}"
                                                      f" {key}"))
+                continue
+            if table == "name" and key in snapshot.deferred:
                 continue
             replacers = history.replaced_by.get(uid, ())
             undoing = [history.op_tx[one] for one in replacers if one in undone and history.ops[one].key == key]

@@ -283,6 +283,12 @@ class Fates(unittest.TestCase):
             self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: [undo, entry]})))
             self.assertEqual(["false conflict"], kinds(fates.false_conflicts(history, {1: [entry]})))
 
+    def test_a_replaced_row_may_show_only_while_its_key_is_deferred(self):
+        history = history_of(tx(1, 1, ops=[Op("name", 5, "old")]), tx(1, 2, ops=[Op("name", 5, "new", ("old",))]))
+        for deferred, expected in (((5,), []), ((6,), ["stale"])):
+            shown = Snapshot(3, 0, 9, {1: {"v": 2}}, [("name", 5, "old")], deferred)
+            self.assertEqual(expected, kinds(judge.stale(history, [shown])))
+
     def test_an_undone_update_leaves_the_row_until_it_is_replaced_again(self):
         history = history_of(tx(1, 1, ops=[Op("name", 5, "old")]),
                              tx(2, 1, {1: 1}, ops=[Op("name", 5, "lost", ("old",))]),

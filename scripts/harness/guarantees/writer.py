@@ -12,6 +12,7 @@ from . import elle
 from .blog import bearing
 from .journal import Journal
 from .oracle import ACCOUNTS
+from .rows import read_deferred
 
 KEYS = 12
 NAMES = 8
@@ -74,7 +75,8 @@ class Writer:
             self.die("in a transaction")
         text = ",".join(f"{o}:{n}" for o, n in seen.items())
         self.db.execute("INSERT INTO tx VALUES(?, ?, ?, ?)", (self.origin, self.tx.n, uid, text))
-        self.journal.add(t="tx", o=self.origin, seen=seen, begin=asked, lists=lists, **vars(self.tx))
+        self.journal.add(t="tx", o=self.origin, seen=seen, begin=asked, lists=lists,
+                         deferred=read_deferred(self.db), **vars(self.tx))
         self.db.execute("COMMIT")
         if die:
             self.die("before the acknowledgement")
