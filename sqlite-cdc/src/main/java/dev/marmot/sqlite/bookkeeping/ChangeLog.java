@@ -285,6 +285,8 @@ public final class ChangeLog implements AutoCloseable {
   public enum Effect {
     WRITTEN,
     DELETED,
+    /** An update has given the row another key. Before format 6, that reads as a write. */
+    MOVED,
     /** Marmot has logged the key, whose row may have been written or deleted. */
     UNKNOWN,
     /**
@@ -305,6 +307,9 @@ public final class ChangeLog implements AutoCloseable {
     }
     if (mark < -HookSql.DELETED / 2) {
       return Effect.REPAIRED;
+    }
+    if (HookSql.isMoved(mark)) {
+      return Effect.MOVED;
     }
     if (mark >= HookSql.DELETED * 3 / 2) {
       return Effect.REMOVED;

@@ -68,8 +68,16 @@ public final class HookSql {
   /** The {@code mark} of an unchanged row that is resent for its rowid. It reads as a write. */
   public static final String ROWID_MARK = "(random()>>34)-" + (3L << 30);
 
-  /** The condition for that mark, whose range lies between those of repairs and writes. */
-  public static final String HAS_ROWID_MARK = "(mark>>31=-2)";
+/** The condition for that mark, whose range lies between those of repairs and writes. */
+  public static final String HAS_ROWID_MARK = "(mark>>29 IN (-7,-6))";
+
+  /** The {@code mark} of the key that an update has left. The new key is logged just before it. */
+  static final String MOVED_MARK = "(random()>>35)-" + (15L << 28);
+
+  /** Whether a mark is of that range, which lies just below that of {@link #ROWID_MARK}. */
+  public static boolean isMoved(long mark) {
+    return mark >> 29 == -8;
+  }
 
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
@@ -158,7 +166,7 @@ public final class HookSql {
     }
     String moved =
         "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s WHERE %s"
-            .formatted(LOG, columns, MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
+            .formatted(LOG, columns, MOVED_MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
     String number = String.valueOf(table.id());
     trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
     trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(DELETE_MARK, number, "OLD.")));

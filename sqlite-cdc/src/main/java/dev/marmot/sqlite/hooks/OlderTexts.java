@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /**
  * Rewrites the tables and triggers that an earlier release created: columns without a type, the
- * default of the change log's {@code mark}, and the triggers for displaced rows. Stateless.
+ * default and the ranges of the change log's {@code mark}, and the triggers for displaced rows. Stateless.
  *
  * <p>The texts are edited in {@code sqlite_schema}, which changes no row. The triggers keep their
  * places there ({@link TriggerMarker}), and the remembered schema cookie advances with the file's,
@@ -28,6 +28,9 @@ public final class OlderTexts {
   private static final Pattern UNMARKED =
       Pattern.compile(
           "(INSERT INTO " + HookSql.LOG + "\\()(tbl(?:,k\\d+)+\\) (?:VALUES\\(|SELECT ))");
+
+  private static final Pattern FORMER_KEY =
+      Pattern.compile("(?<=SELECT )" + Pattern.quote(HookSql.MARK) + "(?=,\\d+,OLD\\.)");
 
   /** The triggers that found displaced rows through the table of notes. */
   private static final Pattern NOTING = Pattern.compile("__marmot_\\d+_(q\\d+[iu]|r[iu]|n[iud])");
@@ -80,6 +83,9 @@ public final class OlderTexts {
 
   private static String marking(String name, String trigger) {
     String marked = UNMARKED.matcher(trigger).replaceAll("$1mark,$2" + HookSql.MARK + ",");
+    if (name.endsWith("_u")) {
+      return FORMER_KEY.matcher(marked).replaceFirst(HookSql.MOVED_MARK);
+    }
     return name.endsWith("_d")
         ? marked.replace("VALUES(" + HookSql.MARK, "VALUES(" + HookSql.DELETE_MARK)
         : marked;

@@ -66,8 +66,8 @@ final class KeyHistory {
   private long write;
   private long update;
 
-  /** The newest UPDATE, also if other writes have followed. */
-  private long anyUpdate;
+/** The newest UPDATE by which a row has left the key. */
+  private long moved;
 
   /** Since this one, the local row is not based on the ordered row. */
   private long detached;
@@ -167,8 +167,8 @@ final class KeyHistory {
       deleted = delete;
     }
     if (effect != ChangeLog.Effect.UNKNOWN) {
-      update = effect == ChangeLog.Effect.WRITTEN && cause.isUpdate() ? seq : 0;
-      anyUpdate = Math.max(anyUpdate, update);
+      moved = effect == ChangeLog.Effect.MOVED ? seq : moved;
+      update = moved == seq || (effect == ChangeLog.Effect.WRITTEN && cause.isUpdate()) ? seq : 0;
     }
   }
 
@@ -401,9 +401,9 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
-  /** Whether an UPDATE follows this change log row. */
-  boolean updatedAfter(long seq) {
-    return anyUpdate > seq;
+/** Whether a row has left the key for another one after this change log row. */
+  boolean wasLeftAfter(long seq) {
+    return moved > seq;
   }
 
   /**
@@ -495,7 +495,7 @@ final class KeyHistory {
     put(out, key);
     out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
     out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
-    out.putLong(resend).putLong(write).putLong(update).putLong(anyUpdate).putLong(detached);
+    out.putLong(resend).putLong(write).putLong(update).putLong(moved).putLong(detached);
     sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -513,7 +513,7 @@ final class KeyHistory {
     history.resend = in.getLong();
     history.write = in.getLong();
     history.update = in.getLong();
-    history.anyUpdate = in.getLong();
+    history.moved = in.getLong();
     history.detached = in.getLong();
 
     List<Sent> versions = new ArrayList<>();

@@ -20,15 +20,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows rows from key to key through the unsent part of the change log. The update trigger logs
- * the new key just before the old one. That differs from two updates only in that the first key had
- * no row. Guarded by the lock of {@link BeforeImages}.
+ * Follows rows from key to key through the unsent part of the change log. The update trigger logs the new key just before the old one, which has a mark of its own. Guarded by the lock of {@link BeforeImages}.
  */
 final class KeyMoves {
   /** Limits the heap that a backlog takes. The log is not read beyond so many keys. */
   private static final int MAX_KEYS = 100_000;
 
-  private static final int MAX_READINGS = 4;
+
 
   private final PendingVersions versions;
   private final long after;
@@ -40,20 +38,18 @@ final class KeyMoves {
   /** By the hash of the key that it has left, the present key of a row; empty if it is deleted. */
   private final Map<Long, List<SqliteValue>> newKeys = new HashMap<>();
 
-  /** Change log rows that look like the old key of a row, although that row has stayed. */
-  private final Set<Long> refuted = new HashSet<>();
+
 
   /** The key of the last change log row, if that may be the new key of an update. */
   private @Nullable KeyHistory updated;
 
-  /**
+/**
    * What is under a key.
    *
    * @param source hash of the key that the row had at the beginning; null if it is new. It outlasts
    *     a delete, since a possible delete counts as one if the row changes its key later
-   * @param leftAt the change log row at which the row has gone to another key; otherwise 0
    */
-  private record Place(boolean taken, @Nullable Long source, long leftAt) {}
+  private record Place(boolean taken, @Nullable Long source) {}
 
   /**
    * @param after newest change log row of the change sets so far
@@ -92,35 +88,7 @@ final class KeyMoves {
     return this;
   }
 
-  /**
-   * Reads until the result fits the captured rows. An update can seem to have a free key: after a
-   * possible delete, or if a row that references itself is logged before its own change of key.
-   */
-  static Optional<KeyMoves> fitting(
-      List<RowImage> rows,
-      PendingVersions versions,
-      long after,
-      LogView view,
-      PendingVersions.EarlierRow earlier)
-      throws SQLException {
-    Set<Long> refuted = new HashSet<>();
-    for (int i = 0; i < MAX_READINGS; i++) {
-      KeyMoves moves = new KeyMoves(versions, after);
-      moves.refuted.addAll(refuted);
-      Map<Long, Place> places = moves.read(view, earlier).places;
-      List<Long> wrong =
-          rows.stream()
-              .filter(it -> !it.tombstone())
-              .map(it -> places.get(it.keyHash()))
-              .filter(it -> it != null && it.leftAt() > 0)
-              .map(Place::leftAt)
-              .toList();
-      if (!refuted.addAll(wrong)) {
-        return Optional.of(moves);
-      }
-    }
-    return Optional.empty();
-  }
+
 
   private final class Reading implements ChangeLog.CauseVisitor {
     private final LogView view;
@@ -152,23 +120,18 @@ final class KeyMoves {
       return seq < versions.scanned() && places.size() < MAX_KEYS;
     }
 
-    private void note(
+private void note(
         KeyHistory key, ChangeLog.Cause cause, Effect effect, @Nullable KeyHistory previous)
         throws SQLException {
-      if (effect == Effect.DELETED || effect == Effect.REMOVED) {
-        leave(key, List.of(), new Place(false, place(key).source(), 0));
+      if (effect == Effect.MOVED && previous != null) {
+        // UPDATE OR REPLACE deletes the row under the new key without a trigger.
+        leave(previous, List.of(), new Place(true, place(key).source()));
+        leave(key, previous.key().key(), new Place(false, null));
+      } else if (effect == Effect.DELETED || effect == Effect.REMOVED || effect == Effect.MOVED) {
+        leave(key, List.of(), new Place(false, place(key).source()));
       } else if (cause.inserted() || effect != Effect.WRITTEN) {
-        Place place = place(key);
-        // A REPLACE counts as an update.
-        places.put(key.keyHash(), place.taken() ? place : new Place(true, null, 0));
-      } else if (previous != null
-          && !refuted.contains(read)
-          && previous.keyHash() != key.keyHash()
-          && previous.table().schema().id() == key.table().schema().id()
-          && !place(previous).taken()
-          && place(key).leftAt() == 0) {
-        places.put(previous.keyHash(), new Place(true, place(key).source(), 0));
-        leave(key, previous.key().key(), new Place(false, null, read));
+        Place place = place(key); // A REPLACE counts as an update.
+        places.put(key.keyHash(), place.taken() ? place : new Place(true, null));
       } else {
         updated = key;
       }
@@ -187,7 +150,7 @@ final class KeyMoves {
       if (place == null) {
         RowImage first = first(key);
         boolean taken = first == null || !first.tombstone();
-        place = new Place(taken, taken ? key.keyHash() : null, 0);
+        place = new Place(taken, taken ? key.keyHash() : null);
         places.put(key.keyHash(), place);
       }
       return place;

@@ -216,7 +216,7 @@ final class PendingVersions {
   List<SqliteValue> newKey(LogView view, KeyHistory left, EarlierRow earlier) throws SQLException {
     List<SqliteValue> key = nextKey(view, left, earlier);
     long after = hasCaptured ? captured : applied;
-    if (!key.isEmpty() || left.oldest() == left.newest() || !left.updatedAfter(after)) {
+    if (!key.isEmpty() || !left.wasLeftAfter(after)) {
       return key;
     }
     if (moves == null || !moves.beginsAfter(after)) {

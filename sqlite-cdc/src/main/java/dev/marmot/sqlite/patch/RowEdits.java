@@ -75,12 +75,7 @@ public final class RowEdits {
                 : edited;
       }
       if (history != null && edited.edit().kind() != Edit.Kind.NONE) {
-        // The first change of a key goes to a free one, which neither begins with an insert nor
-        // ends as an update.
-        rekeyed |=
-            history.updatedAfter(afterSeq)
-                && (row.tombstone() || isInsert(edited))
-                && (!row.inserted() || history.reinsertsAfter(afterSeq));
+        rekeyed |= history.wasLeftAfter(afterSeq);
         if (row.tombstone() && history.updatedAt() > afterSeq) {
           edited =
               moved(edited, edited.edit().kind(), versions.nextKey(view, history, this::earlier));
@@ -89,8 +84,8 @@ public final class RowEdits {
       described.add(edited);
     }
     if (rekeyed) {
-      KeyMoves.fitting(rows, versions, afterSeq, view, this::earlier)
-          .ifPresent(moves -> described.replaceAll(row -> withNewKey(row, moves)));
+      KeyMoves moves = new KeyMoves(versions, afterSeq).read(view, this::earlier);
+      described.replaceAll(row -> withNewKey(row, moves));
     }
     for (RowImage row : described) {
       KeyHistory history = versions.get(table(view, row), row.keyHash());

@@ -1,4 +1,7 @@
 package dev.marmot.node.replication.apply;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Set;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -49,6 +52,12 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     Map<Long, RowImage> kept = byKey(decision.kept());
     Map<Long, RowImage> derived = byKey(decision.derived());
     boolean undisturbed = !target().hasPendingKeys() && !target().deferrals().mayExist();
+    Set<Long> newKeys =
+        Stream.of(sent, decision.merged(), decision.derived())
+            .flatMap(List::stream)
+            .filter(it -> !undisturbed && !it.edit().newKey().isEmpty())
+            .map(it -> tx.under(it, it.edit().newKey()).keyHash())
+            .collect(Collectors.toSet());
     List<ReplicaRow> plain = new ArrayList<>();
     List<RowImage> ordered = new ArrayList<>();
     for (RowImage image : sent) {
@@ -65,7 +74,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       } else if (now == null) {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
         ReplicaRow row = applying.own() ? null : tx.row(now);
-        if (row != null && isPlain(row, undisturbed)) {
+        if (row != null && !newKeys.contains(key) && isPlain(row, undisturbed)) {
           plain.add(row);
           continue;
         }
