@@ -255,6 +255,9 @@ final class Decider {
             .isPresent()) {
       lostDelete(written, origin(), window.originOf(written));
     }
+    if (one.effect() == Effect.DROPPED && !written.tombstone()) {
+      draft.dropped(written);
+    }
     RowImage result = Objects.requireNonNull(one.result()).content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
     outcomes.add(

@@ -1,4 +1,5 @@
 package dev.marmot.node.replication.apply;
+import dev.marmot.sqlite.Constraints.Reference;
 
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ColumnGroups;
@@ -38,6 +39,8 @@ final class Draft {
   private final Map<Change, Conflict> notUndone = new LinkedHashMap<>();
 
   private final Map<Change, Event> departures = new HashMap<>();
+
+  private final List<RowImage> dropped = new ArrayList<>();
 
   /** The new rows that another insert has replaced, each with whether its children pass to that. */
   private final Map<Change, Boolean> replaced = new HashMap<>();
@@ -185,6 +188,18 @@ final class Draft {
 
   Optional<Event> departure(Change change) {
     return Optional.ofNullable(departures.get(change));
+  }
+
+/** The origin has this row, but its update has had no effect. */
+  void dropped(RowImage sent) {
+    dropped.add(sent);
+  }
+
+  /** Whether such a row is the parent that a child with these values has at the origin. */
+  boolean isDroppedParent(Reference reference, List<SqliteValue> values) {
+    return reference.parentKey(values).isEmpty()
+        && dropped.stream()
+            .anyMatch(it -> it.table().equals(reference.parentTable()) && reference.names(values, it));
   }
 
   /** The key of the row that stands for a removed one. */

@@ -244,7 +244,8 @@ final class FileFit implements Fit.Rules {
               .isPresent();
       if (attached && !hasParent(reference, values)) {
         refuse(own.get());
-      } else if (!attached && isOnlyHere(row, reference)) {
+      } else if (!attached
+          && (isOnlyHere(row, reference) || hasOtherParentInMirror(reference, values))) {
         vacancies.of(reference, values).stream()
             .filter(Vacancy::isFormer)
             .forEach(it -> refuse(it.parent()));
@@ -258,6 +259,14 @@ final class FileFit implements Fit.Rules {
         && ordered(row)
             .filter(it -> !it.edit().replaces() && reference.of(it).equals(reference.of(row)))
             .isEmpty();
+  }
+
+/** In the mirror, a row may have the referenced value that a pending write has taken from it here. */
+  private boolean hasOtherParentInMirror(Reference reference, List<SqliteValue> values) {
+    return reference.parentKey(values).isEmpty()
+        && !vacancies.of(reference, values).isEmpty()
+        && reference.parent(values).isEmpty()
+        && !hasParent(reference, values);
   }
 
   /** Whether the file has the parent that the mirror has, or both have none. */

@@ -134,8 +134,7 @@ final class InstallMerging {
             .filter(it -> !it.edit().newKey().isEmpty())
             .map(it -> tx.under(row.image().keyOnly(), it.edit().newKey()));
     RowImage key = deferred.orElse(row.image());
-    Optional.ofNullable(replacer(key))
-        .flatMap(it -> RowHistory.newKey(key, mine.position(), mine.file(), install::events))
+    RowHistory.newKey(key, mine.position(), mine.file(), install::events)
         .or(() -> deferred)
         .ifPresent(it -> newKeys.put(row.image().keyHash(), tx.row(it).image()));
   }
@@ -237,7 +236,7 @@ final class InstallMerging {
         .ordered(base)
         .ifPresent(
             ordered -> {
-              ReplicaRow row = tx.row(marked(ordered, seen));
+              ReplicaRow row = tx.row(linked(marked(ordered, seen)));
               row.unhold();
               target.deferrals().shadow(row, seen);
               target.deferrals().add(row, mine.position() + 1);
@@ -248,10 +247,7 @@ final class InstallMerging {
   private RowImage marked(RowImage ordered, Optional<RowImage> seen) {
     WriterEntry replacer = replacer(ordered);
     Edit edit = ordered.tombstone() ? Edit.DELETE : Edit.INSERT;
-    RowImage newKey = newKeys.get(ordered.keyHash());
-    if (newKey != null) {
-      return ordered.edited(new Edit(edit.kind(), List.of(), newKey.key()), false);
-    }
+    
     if (replacer != null && replacer.sort() != WriterEntry.Sort.OTHER) {
       return ordered.edited(edit, false);
     }
@@ -259,6 +255,14 @@ final class InstallMerging {
     return ordered.tombstone() && seen.filter(it -> !it.tombstone()).isPresent()
         ? ordered.edited(edit, own.maxSeq() > mine.newestOwnSeq())
         : ordered;
+  }
+
+private RowImage linked(RowImage ordered) {
+    RowImage newKey = newKeys.get(ordered.keyHash());
+    Edit.Kind kind = ordered.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT;
+    return newKey == null
+        ? ordered
+        : ordered.edited(new Edit(kind, List.of(), newKey.key()), ordered.over());
   }
 
   private void logIfReplaced(RowImage row) {

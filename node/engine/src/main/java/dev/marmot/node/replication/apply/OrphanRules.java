@@ -151,7 +151,15 @@ final class OrphanRules {
             || own.filter(it -> !child.isIn(it.wanted())).isPresent()
             || history.isIncomplete(ordered)
             || history.isInserted(ordered)
-            || history.steps(ordered).stream().anyMatch(it -> !child.isIn(it.before())));
+            || history.steps(ordered).stream().anyMatch(it -> !child.isIn(it.before()))
+            || (!taken && hasOtherParentAtOrigin(child, vacancy)));
+  }
+
+  /** Whether the referenced value belongs to another row in the origin's file. */
+  private boolean hasOtherParentAtOrigin(Child child, Vacancy vacancy) {
+    return draft.isDroppedParent(child.reference(), child.values())
+        || history.steps(vacancy.version()).stream()
+            .anyMatch(it -> !child.reference().names(child.values(), it.before()));
   }
 
   private Fate fate(Child child, Vacancy vacancy) {

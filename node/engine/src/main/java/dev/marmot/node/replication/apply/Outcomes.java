@@ -138,8 +138,13 @@ final class Outcomes {
   }
 
   /** Names the key that the change's row has instead, so that a file changes both together. */
-  private static RowImage linked(RowImage image, Change change) {
-    RowImage row = change.row();
+  private RowImage linked(RowImage image, Change change) {
+    RowImage row =
+        draft
+            .departure(change)
+            .flatMap(it -> draft.survivor(change))
+            .flatMap(draft::present)
+            .orElse(change.row());
     Edit.Kind kind = image.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT;
     return row.tombstone() || row.keyHash() == image.keyHash()
         ? image

@@ -184,14 +184,23 @@ private Event last(Event event) {
     }
   }
 
-  /** The key to which another file has moved the row that had this one at a position. */
+/** The key that the mirror has given the row which a file at a position has under this one. */
   static Optional<RowImage> newKey(
       RowImage key, long position, long file, LongFunction<List<Event>> ofKey) {
-    return ofKey.apply(key.keyHash()).stream()
-        .filter(it -> it.position() > position && !it.kind().isOfOrigin())
-        .filter(it -> it.before().keyHash() == key.keyHash() && leaves(it))
-        .findFirst()
-        .filter(it -> it.file() != file)
+    List<Event> departures =
+        ofKey.apply(key.keyHash()).stream()
+            .filter(it -> it.position() > position)
+            .filter(it -> it.before().keyHash() == key.keyHash() && leaves(it))
+            .toList();
+    return departures.stream()
+        .filter(it -> it.kind() == Event.Kind.CORRECTED && it.file() == file)
+        .reduce((older, newer) -> newer)
+        .or(
+            () ->
+                departures.stream()
+                    .filter(it -> !it.kind().isOfOrigin())
+                    .findFirst()
+                    .filter(it -> it.file() != file))
         .map(it -> last(it, ofKey).after())
         .filter(it -> !it.tombstone() && it.keyHash() != key.keyHash())
         .map(RowImage::keyOnly);
