@@ -23,6 +23,13 @@ public record Conflict(
     Reason reason,
     Optional<RowImage> now,
     Optional<ForgottenRange> onlyIfWrittenIn) {
+  public Conflict {
+    // The first counts of an insert are no lost columns.
+    if (losing.edit().kind() == Edit.Kind.INSERT && !losing.edit().former().isEmpty()) {
+      losing = losing.edited(Edit.INSERT, losing.over());
+    }
+  }
+
   /** An image that is known to have lost. */
   public Conflict(
       RowImage losing,

@@ -6,7 +6,7 @@ import java.util.List;
  * What the writer of a row image did to the row (docs/internals/merging.md). Immutable.
  *
  * @param former of a patch, the previous values of all columns in its changed groups, in column
- *     order
+ *     order; of an insert, the first values of the counters that have changed since
  * @param newKey of a tombstone, the key that an UPDATE has given the row; otherwise empty
  */
 public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {

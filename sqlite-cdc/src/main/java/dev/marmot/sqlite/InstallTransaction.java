@@ -130,7 +130,7 @@ public interface InstallTransaction extends AutoCloseable {
     throw new UnsupportedOperationException("this store does not merge");
   }
 
-/** The events in the snapshot's history that concern a key, oldest first. The same. */
+  /** The events in the snapshot's history that concern a key, oldest first. The same. */
   default List<DecisionLog.Event> events(long keyHash) {
     throw new UnsupportedOperationException("this store does not merge");
   }

@@ -51,6 +51,15 @@ public interface MergeTarget {
    */
   boolean areDuplicates(RowImage later, RowImage earlier);
 
+  /** Whether they differ only in their keys and in when they were written, and may count as one. */
+  boolean areEqual(RowImage later, RowImage earlier);
+
+  /** Whether an update keeps its row against a concurrent delete. */
+  boolean keepsUpdatedRows(String table);
+
+  /** Whether the table's rows may be lost without a trace. */
+  boolean isDisposable(String table);
+
   /** When the origin has found the rows that follow; it tells which values are times of writing. */
   void capturedAt(long millis);
 

@@ -171,17 +171,29 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean areDuplicates(RowImage later, RowImage earlier) {
     String table = later.table();
-    if (upserts(table)) {
-      return true;
-    }
+    return upserts(table)
+        || (!constraints.keys().to(table).isEmpty()
+            && !state.policy().keepsDistinct(table)
+            && (state.policy().says(PolicyRule.Kind.FOLLOW, table) || areEqual(later, earlier)));
+  }
 
-    return !constraints.keys().to(table).isEmpty()
-        && !state.policy().keepsDistinct(table)
+  @Override
+  public boolean areEqual(RowImage later, RowImage earlier) {
+    return !state.policy().keepsDistinct(later.table())
         && (later.values().equals(earlier.values())
-            || state.policy().says(PolicyRule.Kind.FOLLOW, table)
             || rules(tx.row(later))
                 .filter(it -> it.differOnlyInTime(later, earlier, capturedMillis))
                 .isPresent());
+  }
+
+  @Override
+  public boolean keepsUpdatedRows(String table) {
+    return state.policy().says(PolicyRule.Kind.KEEP, table);
+  }
+
+  @Override
+  public boolean isDisposable(String table) {
+    return state.policy().isDisposable(table);
   }
 
   @Override

@@ -106,6 +106,7 @@ public final class WriteSide implements AutoCloseable {
     this.settled = new SettledLog(connection, tracker);
     this.books = Bookkeeping.open(connection);
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());
+    kept.conflicts().ignore(table -> merging.policy().isDisposable(table));
     this.kept.begin();
     this.outlook = new FileOutlook(connection, kept, tracker::tables, merging::mirrorPhase);
     this.newestSeq =

@@ -1,7 +1,4 @@
 package dev.marmot.sqlite.content;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.atomic.AtomicReference;
 
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -27,9 +24,12 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a file holds at the moment from which on its writes count as changes: the content that the
@@ -52,7 +52,6 @@ public final class InitialContent implements AutoCloseable {
   private static final int CHECKPOINT_CHECKS = 3;
 
   private static final long CHECK_PAUSE_MILLIS = 100;
-
 
   private final DatabaseFile file;
   private final TablePatterns excluded;
@@ -104,7 +103,7 @@ public final class InitialContent implements AutoCloseable {
     }
   }
 
-/**
+  /**
    * Hands over a read transaction at that moment, which the caller closes before it next needs the
    * write lock. Empty if the moment was in an earlier process, or a checkpoint has needed its end.
    */

@@ -19,12 +19,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Suggests the columns to declare as counters or groups. Confined to one examination. */
+/**
+ * Suggests rules of the merge policy: counters, groups and disposable tables. Confined to one
+ * examination.
+ */
 record CounterCheck(Connection connection, MergePolicy policy, Findings findings) {
   /** The schema does not say what the application adds to, so names decide. */
   private static final Pattern NAME =
       Pattern.compile(
           "num_.*|(.*_)?(count|counter|views|visits|hits|clicks|likes|votes|downloads|stock|quantity|qty|balance|bal|credits|points)");
+
+  /** As Django, Laravel, Rails, Symfony, Drupal, MediaWiki and diskcache name theirs. */
+  private static final Pattern CACHE =
+      Pattern.compile(
+          "(.*_|object|l10n_)?cache(_(table|entry|entries|items?|data|default|page|render))?");
 
   private static final Pattern CURRENCY = Pattern.compile("(?:(.+)_)?currency(?:_code|_id)?");
   private static final Pattern AMOUNT = Pattern.compile("(.*_)?(amount|price|total|cost|cents)");
@@ -131,6 +139,22 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
                   columns.stream()
                       .map(column -> new Counters.Counted(table.name(), column))
                       .toList()));
+    }
+  }
+
+  void cache(TableSchema table) {
+    boolean ofDjango =
+        table.columns().equals(List.of("value", "expires"))
+            && table.shape().keyColumns().equals(List.of("cache_key"));
+    if ((ofDjango || CACHE.matcher(snakeCase(table.name())).matches())
+        && !policy.isDisposable(table.name())) {
+      PolicyRule rule =
+          new PolicyRule(PolicyRule.Kind.DISPOSABLE, Optional.of(table.name()), List.of());
+      findings.note(
+          Topic.CACHE,
+          "table " + table.name(),
+          "it looks like a cache: each row that two nodes fill at once is logged as a conflict",
+          "if its rows may be lost, run " + command(rule.toString()));
     }
   }
 

@@ -91,6 +91,11 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
                 "Possible counters, to declare with `marmot policy`: " + names(counters) + ".",
                 0));
       }
+      List<Finding> caches = about(report, Topic.CACHE);
+      if (!onePrimary && !caches.isEmpty()) {
+        String text = "Possible caches, for `marmot policy add disposable TABLE`: %s.";
+        lines.add(new Line(Rank.OPTION, text.formatted(names(caches)), 0));
+      }
       lines.addAll(settings(options));
     }
     groups.stream()

@@ -45,6 +45,8 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     COUNTER,
     /** A column whose name suggests a counter. */
     COUNTER_NAME,
+    /** A table whose name suggests a cache. */
+    CACHE,
     /** A referenced key that two nodes can give to different rows. */
     CHOSEN_KEY,
     /** Another tool that needs a setting. */

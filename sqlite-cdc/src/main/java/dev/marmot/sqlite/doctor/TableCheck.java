@@ -72,6 +72,7 @@ final class TableCheck {
       triggers(table, counters);
       counters.names(table);
       counters.amounts(table);
+      counters.cache(table);
     }
     if (schema.tables().values().stream()
         .anyMatch(

@@ -68,7 +68,7 @@ public final class HookSql {
   /** The {@code mark} of an unchanged row that is resent for its rowid. It reads as a write. */
   public static final String ROWID_MARK = "(random()>>34)-" + (3L << 30);
 
-/** The condition for that mark, whose range lies between those of repairs and writes. */
+  /** The condition for that mark, whose range lies between those of repairs and writes. */
   public static final String HAS_ROWID_MARK = "(mark>>29 IN (-7,-6))";
 
   /** The {@code mark} of the key that an update has left. The new key is logged just before it. */

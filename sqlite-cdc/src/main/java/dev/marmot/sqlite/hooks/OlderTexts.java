@@ -17,7 +17,8 @@ import java.util.regex.Pattern;
 
 /**
  * Rewrites the tables and triggers that an earlier release created: columns without a type, the
- * default and the ranges of the change log's {@code mark}, and the triggers for displaced rows. Stateless.
+ * default and the ranges of the change log's {@code mark}, and the triggers for displaced rows.
+ * Stateless.
  *
  * <p>The texts are edited in {@code sqlite_schema}, which changes no row. The triggers keep their
  * places there ({@link TriggerMarker}), and the remembered schema cookie advances with the file's,

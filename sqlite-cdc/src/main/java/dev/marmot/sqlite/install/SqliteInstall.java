@@ -1,10 +1,9 @@
 package dev.marmot.sqlite.install;
-import dev.marmot.sqlite.snapshot.CarriedHistory;
-import dev.marmot.sqlite.DecisionLog;
 
 import dev.marmot.proto.v1.IndexState;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.InstallTransaction.PendingKey;
@@ -31,6 +30,7 @@ import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.search.IndexFollower;
+import dev.marmot.sqlite.snapshot.CarriedHistory;
 import dev.marmot.sqlite.snapshot.FittingSnapshot;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -335,7 +335,7 @@ public final class SqliteInstall implements InstallTransaction {
     return transaction.get("read what collides in the snapshot", () -> pending.colliders(row));
   }
 
-@Override
+  @Override
   public List<DecisionLog.Event> events(long keyHash) {
     return transaction.get(
         "read the snapshot's history", () -> CarriedHistory.events(differences.reading(), keyHash));

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.kept;
 
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -11,6 +12,12 @@ import java.util.List;
 public final class ConflictEviction {
   /** Reasons of entries that hold no lost row, in the order in which they are evicted. */
   public static final List<String> NOISE = List.of("EQUAL", "RENUMBERED");
+
+  /** Entries of more than this many bytes are large. The limit of entries bounds the others. */
+  static final int LARGE = 1 << 10;
+
+  /** The most that the large entries take in the table together. */
+  static final long MAX_LARGE_BYTES = 4 << 20;
 
   private static final int BATCH_BYTES = 4 << 20;
 
@@ -62,17 +69,33 @@ public final class ConflictEviction {
     for (String reason : NOISE) {
       // Where there is no noise, the index would visit all entries in random order.
       List<ConflictRow> noise =
-          oldest(connection, "NOT INDEXED WHERE reason='" + reason + "'", excess);
+          oldest(connection, "NOT INDEXED WHERE reason='" + reason + "'", excess, BATCH_BYTES);
       if (!noise.isEmpty()) {
         return noise;
       }
     }
-    return oldest(connection, "WHERE reason NOT IN ('" + String.join("','", NOISE) + "')", excess);
+    return oldest(
+        connection,
+        "WHERE reason NOT IN ('" + String.join("','", NOISE) + "')",
+        excess,
+        BATCH_BYTES);
+  }
+
+  /** The oldest large entries that exceed their limit; empty if there are none. Reads the table. */
+  public static List<ConflictRow> nextLarge(Connection connection) throws SQLException {
+    String large = "WHERE length(image)>" + LARGE;
+    long excess =
+        Statements.number(
+                connection, "SELECT total(length(image)) FROM main.__marmot_conflict " + large)
+            - MAX_LARGE_BYTES;
+    return excess <= 0
+        ? List.of()
+        : oldest(connection, large, Integer.MAX_VALUE, Math.min(excess, BATCH_BYTES));
   }
 
   /** The highest id stays: SQLite would assign it again, and readers that page by id skip it. */
-  private static List<ConflictRow> oldest(Connection connection, String condition, long most)
-      throws SQLException {
+  private static List<ConflictRow> oldest(
+      Connection connection, String condition, long most, long maxBytes) throws SQLException {
     List<ConflictRow> rows = new ArrayList<>();
     long[] bytes = {0};
     try (Query query =
@@ -89,7 +112,7 @@ public final class ConflictEviction {
                 byte[] image = row.bytes(8);
                 rows.add(new ConflictRow(ConflictLog.head(row), row.number(7), image));
                 bytes[0] += image.length;
-                return bytes[0] < BATCH_BYTES;
+                return bytes[0] < maxBytes;
               });
     }
     return rows;

@@ -29,6 +29,7 @@ public final class ConflictLog implements AutoCloseable {
       "SELECT id,time,losing_origin,winning_origin,position,reason,image"
           + " FROM main.__marmot_conflict";
 
+  private final Connection connection;
   private final InstantSource clock;
   private final IntSupplier most;
   private final Query add;
@@ -38,13 +39,16 @@ public final class ConflictLog implements AutoCloseable {
   private final Query trim;
   private final Query count;
   private final WriterRetention writers;
+  private Predicate<String> disposable = table -> false;
   private boolean grown;
+  private long addedBytes;
   private volatile boolean archived;
 
   /**
    * @param most entries that are kept
    */
   ConflictLog(Connection connection, InstantSource clock, IntSupplier most) throws SQLException {
+    this.connection = connection;
     this.clock = clock;
     this.most = most;
     writers = new WriterRetention(connection);
@@ -145,6 +149,18 @@ public final class ConflictLog implements AutoCloseable {
     }
   }
 
+  /** How many entries have the position, the table, the reason and the winner of this one. */
+  public static long countAlike(Connection connection, ConflictHead head) throws SQLException {
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT count(*) FROM main.__marmot_conflict"
+                + " WHERE position=?1 AND tbl=?2 AND reason=?3 AND winning_origin=?4")) {
+      query.bind(1, head.position()).bind(2, head.key().table()).bind(3, head.reason());
+      return query.bind(4, head.winningOrigin()).number(0);
+    }
+  }
+
   /** How many there are of each reason. */
   public static Map<String, Long> reasons(Connection connection) throws SQLException {
     Map<String, Long> reasons = new TreeMap<>();
@@ -207,22 +223,36 @@ public final class ConflictLog implements AutoCloseable {
   }
 
   private boolean insert(RowKey key, Conflict conflict, long position) throws SQLException {
+    if (conflict.reason() != Conflict.Reason.SCHEMA && disposable.test(key.table())) {
+      return true;
+    }
     grown = true;
     return identify(add, conflict, position)
             .bind(5, Sql.fold(key.table()))
             .bind(6, clock.millis())
             .bind(7, conflict.winningOrigin())
-            .bind(8, Images.bytes(conflict.images()))
+            .bind(8, stored(conflict))
             .update()
         > 0;
+  }
+
+  private byte[] stored(Conflict conflict) {
+    byte[] images = Images.bytes(LostValues.of(conflict).images());
+    addedBytes += images.length;
+    return images;
   }
 
   /** Like {@link #add}, but an entry that is there gets the newer image. */
   public void replace(RowKey key, Conflict conflict) throws SQLException {
     Query same = identify(replace, conflict, conflict.position());
-    if (same.bind(5, Images.bytes(conflict.images())).update() == 0) {
+    if (same.bind(5, stored(conflict)).update() == 0) {
       add(key, conflict);
     }
+  }
+
+  /** Rows of these tables are not logged. */
+  public void ignore(Predicate<String> tables) {
+    disposable = tables;
   }
 
   /** See {@link WriterRetention#keepFrom}. Thread-safe. */
@@ -248,6 +278,13 @@ public final class ConflictLog implements AutoCloseable {
     writers.save();
     if (grown && !archived && count.number(0) > most.getAsInt()) {
       trim.bind(1, most.getAsInt()).update();
+    }
+    if (!archived && addedBytes > ConflictEviction.MAX_LARGE_BYTES / 8) {
+      addedBytes = 0;
+      List<ConflictRow> excess = ConflictEviction.nextLarge(connection);
+      for (; !excess.isEmpty(); excess = ConflictEviction.nextLarge(connection)) {
+        ConflictEviction.delete(connection, excess);
+      }
     }
   }
 

@@ -27,7 +27,7 @@ public final class RemovalLedger {
    * A row can lose several times. Only two reasons leave another row under its key to lose next.
    */
   private static final String UNREVIEWED =
-      "SELECT tbl,count(DISTINCT iif(reason IN ('INSERTED_TWICE','ROLLED_BACK'),id,k)) FROM removed WHERE state='REMOVED' GROUP BY tbl";
+      "SELECT tbl,count(DISTINCT iif(reason IN ('INSERTED_TWICE','ROLLED_BACK'),id,k)) FROM removed WHERE state='REMOVED' AND (reason='DELETED')=?1 GROUP BY tbl";
 
   private final Path file;
   private final long startMillis;
@@ -37,11 +37,16 @@ public final class RemovalLedger {
    *
    * @param sinceMillis when the process started that has created it
    * @param identity of the file, to which the ids belong
-   * @param unreviewed rows, by table
+   * @param unreviewed rows that Marmot has removed, by table
+   * @param swept rows that an application has deleted in bulk, unaware of their updates
    */
   public record Summary(
-      long sinceMillis, long identity, long newestId, Map<String, Long> unreviewed) {
-    public static final Summary UNREAD = new Summary(0, 0, 0, Map.of());
+      long sinceMillis,
+      long identity,
+      long newestId,
+      Map<String, Long> unreviewed,
+      Map<String, Long> swept) {
+    public static final Summary UNREAD = new Summary(0, 0, 0, Map.of(), Map.of());
   }
 
   public RemovalLedger(Path file, long startMillis) {
@@ -90,16 +95,22 @@ public final class RemovalLedger {
     }
   }
 
-  private static Summary summary(Connection connection) throws SQLException {
+  private static Map<String, Long> unreviewed(Connection connection, boolean swept)
+      throws SQLException {
     Map<String, Long> tables = new TreeMap<>();
     try (Query query = new Query(connection, UNREVIEWED)) {
-      query.forEach(row -> tables.put(row.text(0), row.number(1)));
+      query.bind(1, swept ? 1 : 0).forEach(row -> tables.put(row.text(0), row.number(1)));
     }
+    return Collections.unmodifiableMap(tables);
+  }
+
+  private static Summary summary(Connection connection) throws SQLException {
     return new Summary(
         Statements.number(connection, "SELECT since FROM ledger"),
         Statements.number(connection, "SELECT identity FROM ledger"),
         Statements.number(connection, "SELECT ifnull(max(id),0) FROM removed WHERE state<>'KEPT'"),
-        Collections.unmodifiableMap(tables));
+        unreviewed(connection, false),
+        unreviewed(connection, true));
   }
 
   /** Adds the entries that are not listed yet. One that is reviewed becomes so in any case. */

@@ -37,6 +37,7 @@ import java.util.stream.Stream;
  * @param unique the columns on which UNIQUE indexes depend
  * @param references the columns of all foreign keys
  * @param integers the columns with INTEGER affinity
+ * @param numeric the NUMERIC columns, which are counters only if a rule names them
  */
 public record ColumnTies(
     TableSchema table,
@@ -46,7 +47,8 @@ public record ColumnTies(
     Set<String> checked,
     Set<String> unique,
     Set<String> references,
-    Set<String> integers) {
+    Set<String> integers,
+    Set<String> numeric) {
   private static final Pattern TYPE_COLUMN =
       Pattern.compile("(?<django>.*)content_type_id|(?<name>.+)_type");
 
@@ -70,7 +72,8 @@ public record ColumnTies(
             .map(Sql::fold)
             .collect(Collectors.toSet()),
         foreignKeys.stream().flatMap(Set::stream).collect(Collectors.toSet()),
-        columns.stream().filter(declared::isInteger).collect(Collectors.toSet()));
+        columns.stream().filter(declared::isInteger).collect(Collectors.toSet()),
+        columns.stream().filter(declared::isNumeric).collect(Collectors.toSet()));
   }
 
   /**
@@ -175,9 +178,9 @@ public record ColumnTies(
     if (unique.contains(column) || references.contains(column)) {
       return Optional.of("a UNIQUE index or a foreign key uses " + column);
     }
-    return integers.contains(column)
+    return integers.contains(column) || numeric.contains(column)
         ? Optional.empty()
-        : Optional.of(column + " is not declared as an integer");
+        : Optional.of(column + " is not declared as an integer or as NUMERIC");
   }
 
   ColumnGroups groups(MergePolicy policy, StoreOptions options) {
@@ -192,6 +195,7 @@ public record ColumnTies(
           .filter(
               column ->
                   rule.columns().isEmpty()
+                      && integers.contains(column)
                       && declared.stream().noneMatch(group -> group.contains(column)))
           .forEach(counters::add);
     }

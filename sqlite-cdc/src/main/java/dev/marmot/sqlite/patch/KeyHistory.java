@@ -66,7 +66,7 @@ final class KeyHistory {
   private long write;
   private long update;
 
-/** The newest UPDATE by which a row has left the key. */
+  /** The newest UPDATE by which a row has left the key. */
   private long moved;
 
   /** Since this one, the local row is not based on the ordered row. */
@@ -214,6 +214,22 @@ final class KeyHistory {
         last >= 0 && sent.get(last).upTo() > 0 ? 0 : doubtfulUpTo,
         IncrementSql.signature(table.counters(policy, options)),
         table.groups(policy, options));
+  }
+
+  /** The row with the counters that its unsent insert had; null if that is not known. */
+  @Nullable RowImage asInserted(
+      RowImage row, long maxSeq, long doubtfulUpTo, MergePolicy policy, StoreOptions options) {
+    return increments == null
+            || newest == insert
+            || !insertsAfter(maxSeq)
+            || !row.shape().equals(table.shape())
+        ? null
+        : increments.subtract(
+            row,
+            insert,
+            doubtfulUpTo,
+            IncrementSql.signature(table.counters(policy, options)),
+            table.groups(policy, options));
   }
 
   /** Images are returned in these columns from now on. */
@@ -401,7 +417,7 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
-/** Whether a row has left the key for another one after this change log row. */
+  /** Whether a row has left the key for another one after this change log row. */
   boolean wasLeftAfter(long seq) {
     return moved > seq;
   }
@@ -465,7 +481,7 @@ final class KeyHistory {
             image -> image != null && !image.tombstone() && image.edit().kind() != Edit.Kind.WHOLE);
   }
 
-/** Whether the key was written again after a version on its way in which its row has left it. */
+  /** Whether the key was written again after a version on its way in which its row has left it. */
   boolean isTakenAgainAfter(long applied) {
     return sent.stream()
         .filter(version -> isWholeAfter(version, applied) && version.upTo() < newest)

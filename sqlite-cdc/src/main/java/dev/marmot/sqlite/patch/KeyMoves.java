@@ -12,21 +12,19 @@ import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows rows from key to key through the unsent part of the change log. The update trigger logs the new key just before the old one, which has a mark of its own. Guarded by the lock of {@link BeforeImages}.
+ * Follows rows from key to key through the unsent part of the change log. The update trigger logs
+ * the new key just before the old one, which has a mark of its own. Guarded by the lock of {@link
+ * BeforeImages}.
  */
 final class KeyMoves {
   /** Limits the heap that a backlog takes. The log is not read beyond so many keys. */
   private static final int MAX_KEYS = 100_000;
-
-
 
   private final PendingVersions versions;
   private final long after;
@@ -38,12 +36,10 @@ final class KeyMoves {
   /** By the hash of the key that it has left, the present key of a row; empty if it is deleted. */
   private final Map<Long, List<SqliteValue>> newKeys = new HashMap<>();
 
-
-
   /** The key of the last change log row, if that may be the new key of an update. */
   private @Nullable KeyHistory updated;
 
-/**
+  /**
    * What is under a key.
    *
    * @param source hash of the key that the row had at the beginning; null if it is new. It outlasts
@@ -88,8 +84,6 @@ final class KeyMoves {
     return this;
   }
 
-
-
   private final class Reading implements ChangeLog.CauseVisitor {
     private final LogView view;
     private final KeptAway kept;
@@ -120,7 +114,7 @@ final class KeyMoves {
       return seq < versions.scanned() && places.size() < MAX_KEYS;
     }
 
-private void note(
+    private void note(
         KeyHistory key, ChangeLog.Cause cause, Effect effect, @Nullable KeyHistory previous)
         throws SQLException {
       if (effect == Effect.MOVED && previous != null) {

@@ -75,7 +75,14 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
 
   /** A rule for the table beats one for all tables. */
   public boolean merges(String table) {
-    return says(PolicyRule.Kind.MERGE, table) && of(PolicyRule.Kind.OVERWRITE, table).isEmpty();
+    return says(PolicyRule.Kind.MERGE, table)
+        && of(PolicyRule.Kind.OVERWRITE, table).isEmpty()
+        && !isDisposable(table);
+  }
+
+  /** Whether the table's rows may be lost without a trace, as those of a cache. */
+  public boolean isDisposable(String table) {
+    return !of(PolicyRule.Kind.DISPOSABLE, table).isEmpty();
   }
 
   /** Whether a mirror decides: a table merges, and concurrent writes can still be ordered. */

@@ -44,7 +44,11 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
     /** Orphans in the table are logged and kept. */
     REPORT("TABLE or *"),
     /** The counters of rows that two nodes insert with one key or UNIQUE value are added. */
-    UPSERT("TABLE or *");
+    UPSERT("TABLE or *"),
+    /** An update keeps its row against a concurrent delete. */
+    KEEP("TABLE or *"),
+    /** As {@link #OVERWRITE}, and the rows that lose are not logged. */
+    DISPOSABLE("TABLE");
 
     private final String syntax;
 
@@ -105,8 +109,9 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
             .skip(1)
             .map(it -> it.name() ? "n" : it.value())
             .collect(Collectors.joining());
+    String tablesForm = kind == Kind.DISPOSABLE ? "n" : "n|\\*";
     String columnsForm = kind == Kind.GROUP ? "n\\.(\\*|n(,n)++)" : "n\\.(\\*|n(,n)*+)";
-    if (!form.matches(kind.hasColumns() ? columnsForm : "n|\\*")) {
+    if (!form.matches(kind.hasColumns() ? columnsForm : tablesForm)) {
       throw new IllegalArgumentException(
           "%s needs %s; quote unusual names as in SQL".formatted(kind, kind.syntax));
     }
@@ -133,7 +138,7 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
   }
 
   boolean isMode() {
-    return kind == Kind.MERGE || kind == Kind.OVERWRITE;
+    return kind == Kind.MERGE || kind == Kind.OVERWRITE || kind == Kind.DISPOSABLE;
   }
 
   /** As {@link #parse} reads it. */

@@ -218,7 +218,10 @@ public final class RememberedRows {
   public Optional<Boolean> inserts(RowImage row, long maxSeq, boolean existed) throws SQLException {
     return ask(
         row,
-        history -> history.reinsertsAfter(maxSeq) || history.isTakenAgainAfter(maxSeq) || (!existed && history.insertsAfter(maxSeq)));
+        history ->
+            history.reinsertsAfter(maxSeq)
+                || history.isTakenAgainAfter(maxSeq)
+                || (!existed && history.insertsAfter(maxSeq)));
   }
 
   /** The key that a pending UPDATE has given a row which is gone from the file. */

@@ -81,7 +81,10 @@ public final class RowEdits {
               moved(edited, edited.edit().kind(), versions.nextKey(view, history, this::earlier));
         }
       }
-      described.add(edited);
+      described.add(
+          history != null && edited.edit().kind() == Edit.Kind.INSERT
+              ? withFirstCounts(edited, history, afterSeq)
+              : edited);
     }
     if (rekeyed) {
       KeyMoves moves = new KeyMoves(versions, afterSeq).read(view, this::earlier);
@@ -185,6 +188,18 @@ public final class RowEdits {
     Edit edit = history.table().groups(policy, options).wholeAdding(before.values());
     RowImage row = whole.edited(edit, whole.over());
     return Slicer.rawBytes(row) > options.maxRowBytes() ? whole : row;
+  }
+
+  /** The increments of a new row still count if it turns out to be a duplicate. */
+  private RowImage withFirstCounts(RowImage insert, KeyHistory history, long afterSeq) {
+    RowImage first =
+        history.asInserted(insert, afterSeq, versions.inheritedCutUpTo(), policy, options);
+    if (first == null) {
+      return insert;
+    }
+    Edit counts = history.table().groups(policy, options).diff(first.values(), insert.values());
+    RowImage row = insert.edited(new Edit(Edit.Kind.INSERT, counts.former()), insert.over());
+    return Slicer.rawBytes(row) > options.maxRowBytes() ? insert : row;
   }
 
   private RowImage insert(RowImage row, KeyHistory history, boolean over) {

@@ -115,7 +115,7 @@ public final class RowEvents {
     return read(ofKey.bind(1, keyHash));
   }
 
-/** The same on a connection that cannot write. */
+  /** The same on a connection that cannot write. */
   public static List<Event> ofKey(Connection connection, long keyHash) throws SQLException {
     try (Query query = new Query(connection, OF_KEY)) {
       return read(query.bind(1, keyHash));

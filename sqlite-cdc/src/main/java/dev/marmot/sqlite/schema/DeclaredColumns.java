@@ -26,6 +26,11 @@ public record DeclaredColumns(Map<String, String> types) {
     return type(column).contains("int");
   }
 
+  /** Whether the type is NUMERIC without a scale, which stores whole numbers as integers. */
+  public boolean isNumeric(String column) {
+    return type(column).matches("numeric\\s*(\\(\\s*\\d+\\s*(,\\s*0\\s*)?\\))?");
+  }
+
   String affinity(String column) {
     return Sql.affinityOf(type(column));
   }

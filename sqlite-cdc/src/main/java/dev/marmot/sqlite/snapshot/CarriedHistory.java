@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.snapshot;
-import java.util.List;
-import dev.marmot.sqlite.DecisionLog;
 
+import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -11,6 +10,7 @@ import dev.marmot.sqlite.patch.RowEvents;
 import dev.marmot.sqlite.patch.StoredPhase;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 
 /**
  * The mirror's history in a snapshot, and in a database that was made of one. Pure functions of a
@@ -27,7 +27,7 @@ public final class CarriedHistory {
         != 0;
   }
 
-/** See {@link DecisionLog#ofKey}; none if the snapshot has no history. */
+  /** See {@link DecisionLog#ofKey}; none if the snapshot has no history. */
   public static List<DecisionLog.Event> events(Connection snapshot, long keyHash)
       throws SQLException {
     return hasTable(snapshot) ? RowEvents.ofKey(snapshot, keyHash) : List.of();

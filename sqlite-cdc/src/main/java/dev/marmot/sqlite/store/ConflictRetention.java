@@ -11,6 +11,7 @@ import dev.marmot.sqlite.kept.ConflictArchive;
 import dev.marmot.sqlite.kept.ConflictArchive.Segment;
 import dev.marmot.sqlite.kept.ConflictEviction;
 import dev.marmot.sqlite.kept.ConflictEviction.Mark;
+import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.kept.ConflictRow;
 import dev.marmot.sqlite.kept.ConflictTally;
 import java.io.IOException;
@@ -51,6 +52,7 @@ public final class ConflictRetention {
   private final RemovalReview removedRows;
   private final ConflictTally tally = new ConflictTally();
   private @Nullable Instant warnedAt;
+  private long withinBytesAt = -1;
   private long evicted;
   private long discarded;
   private volatile Usage usage = Usage.NONE;
@@ -117,11 +119,28 @@ public final class ConflictRetention {
     List<ConflictRow> rows =
         status.get().read("read the conflict log", in -> ConflictEviction.next(in, limit, BATCH));
     if (rows.isEmpty()) {
-      return false;
+      rows = largeExcess();
     }
+    return !rows.isEmpty() && remove(rows, shared);
+  }
+
+  /** Reads the table only if it has new entries, or was too large. */
+  private List<ConflictRow> largeExcess() {
+    long newest = status.get().read("read the conflict log", ConflictLog::newest);
+    List<ConflictRow> rows =
+        newest == withinBytesAt
+            ? List.of()
+            : status.get().read("read the conflict log", ConflictEviction::nextLarge);
+    withinBytesAt = rows.isEmpty() ? newest : -1;
+    return rows;
+  }
+
+  private boolean remove(List<ConflictRow> rows, LongPredicate shared)
+      throws IOException, SQLException {
     var unused = logged();
     ConflictHead last = rows.get(rows.size() - 1).head();
-    boolean noise = ConflictEviction.NOISE.contains(last.reason());
+    boolean noise =
+        rows.stream().allMatch(it -> ConflictEviction.NOISE.contains(it.head().reason()));
     if (!noise) {
       if (!shared.test(rows.stream().mapToLong(row -> row.head().id()).max().orElseThrow())) {
         return false;

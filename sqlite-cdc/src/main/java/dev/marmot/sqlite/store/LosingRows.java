@@ -2,6 +2,7 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.UniqueColumns;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.SqliteReplicationException;
@@ -85,7 +86,48 @@ final class LosingRows {
 
     // The other columns of a merged row have not lost, and may have newer values.
     List<String> lost = ROW_STAYS.contains(conflict.reason()) ? conflict.lostColumns() : List.of();
-    write(connection, schema, conflict.losing(), lost);
+    RowImage losing = conflict.losing();
+    boolean rowStays = !lost.isEmpty() || conflict.reason() == Conflict.Reason.EQUAL;
+    Optional<TableSchema> table = table(schema, losing);
+    if (rowStays
+        && table.isPresent()
+        && table.get().columns().size() > losing.shape().columns().size()
+        && table.get().columns().containsAll(losing.shape().columns())) {
+      update(connection, table.get(), losing, lost.isEmpty() ? losing.shape().columns() : lost);
+    } else {
+      write(connection, schema, losing, lost);
+    }
+  }
+
+  /** For an entry that lacks large values, or columns that were added since. */
+  private static void update(
+      Connection connection, TableSchema table, RowImage losing, List<String> columns)
+      throws SQLException {
+    List<SqliteValue> values = new ArrayList<>(losing.key());
+    columns.forEach(it -> values.add(losing.values().get(losing.shape().columns().indexOf(it))));
+    int first = losing.key().size() + 1;
+    if (columns.isEmpty()) {
+      return;
+    }
+    try (CastQuery update =
+        new CastQuery(
+            connection,
+            parameters ->
+                "UPDATE main.%s SET %s WHERE %s"
+                    .formatted(
+                        Sql.quote(table.name()),
+                        IntStream.range(0, columns.size())
+                            .mapToObj(
+                                i -> Sql.quote(columns.get(i)) + "=" + parameters.at(first + i))
+                            .collect(Collectors.joining(",")),
+                        RowReader.keyCondition(table, parameters)))) {
+      if (update.bind(values).update() == 0) {
+        throw new SqliteReplicationException(
+            "cannot write the row again: it is gone from %s, and the entry has only some of its columns; insert it with SQL"
+                .formatted(table.name()),
+            null);
+      }
+    }
   }
 
   static TableSchema unchangedTable(DatabaseSchema schema, RowImage losing) {

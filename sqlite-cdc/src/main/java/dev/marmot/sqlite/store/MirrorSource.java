@@ -1,15 +1,15 @@
 package dev.marmot.sqlite.store;
-import dev.marmot.sqlite.db.SqliteReplicationException;
-import java.sql.SQLException;
 
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.snapshot.CarriedHistory;
 import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;

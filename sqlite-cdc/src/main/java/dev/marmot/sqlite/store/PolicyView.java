@@ -8,6 +8,7 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -61,6 +62,17 @@ public final class PolicyView {
             });
   }
 
+  /** Whether a node of format 5 would ignore a policy with this rule, or read it differently. */
+  public boolean needsFormatSix(PolicyRule rule) {
+    if (rule.kind() != PolicyRule.Kind.COUNTER) {
+      return rule.kind() == PolicyRule.Kind.KEEP || rule.kind() == PolicyRule.Kind.DISPOSABLE;
+    }
+    String table = rule.table().orElseThrow();
+    DeclaredColumns declared =
+        file.sides().status().read("check the merge policy", in -> DeclaredColumns.read(in, table));
+    return rule.columns().stream().anyMatch(declared::isNumeric);
+  }
+
   private static Optional<String> problem(
       Connection connection, DatabaseSchema schema, MergePolicy policy, PolicyRule rule)
       throws SQLException {
@@ -70,7 +82,9 @@ public final class PolicyView {
     if (table.isEmpty()) {
       return Optional.of("there is no such replicated table");
     }
-    if (rule.kind() != PolicyRule.Kind.OVERWRITE && !policy.merges(name)) {
+    if (rule.kind() != PolicyRule.Kind.OVERWRITE
+        && rule.kind() != PolicyRule.Kind.DISPOSABLE
+        && !policy.merges(name)) {
       return Optional.of("the table does not merge");
     }
     ColumnTies ties = ColumnTies.read(connection, table.get());

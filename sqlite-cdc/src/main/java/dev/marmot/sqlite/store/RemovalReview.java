@@ -18,7 +18,9 @@ import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -34,6 +36,9 @@ public final class RemovalReview {
   private static final Logger log = LoggerFactory.getLogger(RemovalReview.class);
   private static final int BATCH = 1_000;
   private static final int MAX_TABLES = 5;
+
+  /** So many updated rows that one change set deletes suggest a job that has read stale rows. */
+  private static final int SWEEP_ROWS = 10;
 
   /** The row of such an entry is gone, or another row has its key. */
   private static final Set<String> REMOVING = Set.of("DISPLACED", "INSERTED_TWICE", "ROLLED_BACK");
@@ -99,8 +104,14 @@ public final class RemovalReview {
     List<ConflictHead> heads =
         status.get().read("read the conflict log", in -> ConflictLog.heads(in, after, BATCH));
     List<RemovedRow> found = new ArrayList<>();
+    Map<List<Object>, Boolean> sweeps = new HashMap<>();
     for (ConflictHead head : heads) {
-      if (REMOVING.contains(head.reason()) || UNCLEAR.contains(head.reason())) {
+      if (REMOVING.contains(head.reason())
+          || UNCLEAR.contains(head.reason())
+          || (head.reason().equals("DELETED")
+              && sweeps.computeIfAbsent(
+                  List.of(head.position(), head.key().table(), head.winningOrigin()),
+                  it -> isSweep(head)))) {
         found.add(
             new RemovedRow(
                 head,
@@ -116,6 +127,11 @@ public final class RemovalReview {
     scannedFile = file;
     scannedId = heads.isEmpty() ? after : heads.get(heads.size() - 1).id();
     return heads.size() == BATCH;
+  }
+
+  private boolean isSweep(ConflictHead head) {
+    return status.get().read("read the conflict log", in -> ConflictLog.countAlike(in, head))
+        >= SWEEP_ROWS;
   }
 
   private State stateOf(Connection in, DatabaseSchema schema, ConflictHead head)
@@ -221,27 +237,36 @@ public final class RemovalReview {
   }
 
   private static long unreviewed(Summary of) {
-    return of.unreviewed().values().stream().mapToLong(Long::longValue).sum();
+    return sum(of.unreviewed()) + sum(of.swept());
+  }
+
+  private static long sum(Map<String, Long> tables) {
+    return tables.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  private static String byTable(Map<String, Long> tables) {
+    return tables.entrySet().stream()
+        .limit(MAX_TABLES)
+        .map(table -> table.getValue() + " in " + table.getKey())
+        .collect(Collectors.joining(", ", "", tables.size() > MAX_TABLES ? ", ..." : ""));
   }
 
   /** As of the last {@link #step}; cheap. */
   public List<String> warnings() {
     Summary now = summary;
-    long rows = unreviewed(now);
+    long rows = sum(now.unreviewed());
+    String remedies =
+        "see `marmot conflicts`, write a row back with `marmot conflicts restore ID`, or accept the loss with `marmot conflicts dismiss`";
     List<String> warnings = new ArrayList<>();
     if (rows > 0) {
-      String tables =
-          now.unreviewed().entrySet().stream()
-              .limit(MAX_TABLES)
-              .map(table -> table.getValue() + " in " + table.getKey())
-              .collect(Collectors.joining(", "));
       warnings.add(
-          "Marmot has removed %d committed %s in conflicts or rollbacks (%s%s); see `marmot conflicts`, write a row back with `marmot conflicts restore ID`, or accept the loss with `marmot conflicts dismiss`"
-              .formatted(
-                  rows,
-                  rows == 1 ? "row" : "rows",
-                  tables,
-                  now.unreviewed().size() > MAX_TABLES ? ", ..." : ""));
+          "Marmot has removed %d committed %s in conflicts or rollbacks (%s); %s"
+              .formatted(rows, rows == 1 ? "row" : "rows", byTable(now.unreviewed()), remedies));
+    }
+    if (!now.swept().isEmpty()) {
+      warnings.add(
+          "an application has deleted rows in bulk that other nodes had updated meanwhile (%s), as an expiry job does on a node that lags; %s. To prevent it, run the job after `marmot barrier`, or add the rule `keep TABLE`"
+              .formatted(byTable(now.swept()), remedies));
     }
     failure.ifPresent(warnings::add);
     return warnings;

@@ -239,7 +239,8 @@ final class Collisions {
   private void remove(Conflict conflict, boolean isNew) {
     tx.conflict(conflict);
     entries.add(conflict);
-    if (!isNew) {
+    String table = conflict.losing().table();
+    if (!isNew && tx.merging().filter(it -> it.isDisposable(table)).isEmpty()) {
       removed.add(conflict);
     }
   }

@@ -46,6 +46,7 @@ final class Decider {
   private final Draft draft;
   private final RowHistory history;
   private final Outcomes outcomes;
+  private final UpdatedRows updatedRows;
   private final Map<Long, RowImage> sent = new LinkedHashMap<>();
 
   /** By the hash of the key that its row has got, the tombstone of each changed key. */
@@ -71,6 +72,7 @@ final class Decider {
     this.draft = new Draft(tx, window, applying);
     this.history = new RowHistory(tx, window, applying);
     this.outcomes = new Outcomes(draft);
+    this.updatedRows = new UpdatedRows(target, draft, history, applying);
   }
 
   private int origin() {
@@ -164,6 +166,11 @@ final class Decider {
     RowImage written = row.image();
     RowImage ordered = ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
+    WriterEntry replacer = race.replacer();
+    if (replacer != null && updatedRows.outlastsDelete(written, ordered, replacer)) {
+      race = new Race(true, race.overwrites(), race.writer(), null);
+      written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
+    }
     // Also where no other node has written it: the mirror may have undone the origin's last write.
     if (contended
         && written.edit().isPatch()
@@ -204,9 +211,7 @@ final class Decider {
       return free || one.effect() == Effect.DROPPED ? one : dropped(one);
     }
     outcomes.ignored(one);
-    RowImage moved = tx.under(one.sent(), there.get().key());
-    RowState key = new RowState(new Race(true, false, window.originOf(moved), null), there.get());
-    return resolver.resolve(moved, key, states.checks(tx.row(moved), key));
+    return merge(tx.under(one.sent(), there.get().key()), there.get());
   }
 
   /** Present if the mirror has not left the origin's row under that key. */
@@ -242,13 +247,20 @@ final class Decider {
     Resolution one = locate(image);
     RowImage written = one.sent();
     Optional<Event> gone = departure(one);
-    if (gone.filter(it -> it.kind() == Event.Kind.JOINED).isPresent()
-        && target.upserts(written.table())
-        && written.edit().isPatch()
-        && !written.tombstone()
-        && history.successor(gone.get()).filter(key -> draft.absorb(written, key)).isPresent()) {
-      outcomes.ignored(one);
-      return;
+    Optional<RowImage> survivor =
+        gone.filter(
+                it ->
+                    it.kind() == Event.Kind.JOINED
+                        && written.edit().isPatch()
+                        && !written.tombstone())
+            .flatMap(history::successor);
+    if (survivor.isPresent() && target.upserts(written.table())) {
+      if (draft.absorb(written, survivor.get())) {
+        outcomes.ignored(one);
+        return;
+      }
+    } else if (survivor.isPresent() && absorbsIncrements(written, survivor.get())) {
+      one = locate(Duplicates.withoutIncrements(image));
     }
     if (written.edit().kind() == Edit.Kind.DELETE
         && gone.filter(it -> it.kind() == Event.Kind.CHANGED && !it.after().tombstone())
@@ -260,10 +272,19 @@ final class Decider {
     }
     RowImage result = Objects.requireNonNull(one.result()).content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
-    outcomes.add(
-        one,
-        changes ? Optional.of(add(one, result)) : Optional.empty(),
-        written.keyHash() == image.keyHash());
+    Optional<Change> change = changes ? Optional.of(add(one, result)) : Optional.empty();
+    if (changes) {
+      updatedRows.decide(one, change.get(), gone);
+    }
+    outcomes.add(one, change, written.keyHash() == image.keyHash());
+  }
+
+  /** A patch that changes a UNIQUE value brings its own row back instead. */
+  private boolean absorbsIncrements(RowImage patch, RowImage survivor) {
+    RowImage increments = Duplicates.increments(patch);
+    return !patch.edit().claims()
+        && !increments.edit().former().isEmpty()
+        && draft.absorb(increments, survivor);
   }
 
   private void lostDelete(RowImage key, int loser, int winner) {
@@ -318,6 +339,10 @@ final class Decider {
     if (formerKey != null) {
       return Optional.of(changeKey(formerKey, one));
     }
+    if (isDuplicate(one)) {
+      join(one);
+      return Optional.empty();
+    }
     boolean another =
         !ordered.tombstone()
             && !ordered.sameContent(row)
@@ -325,11 +350,40 @@ final class Decider {
                 || (contended && (history.isInserted(row) || history.isMisplaced(row))));
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
       Change change = checked(draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE)));
+      draft.inserted(change, one.sent());
       outcomes.add(one, Optional.of(change), true);
       return Optional.of(change);
     }
     outcomes.add(one, Optional.of(add(one, row)), true); // REPLACE is an update
     return Optional.empty();
+  }
+
+  /** Whether another node has just inserted the same row, apart from times and counts. */
+  private boolean isDuplicate(Resolution one) {
+    RowImage insert = one.sent();
+    RowImage ordered = Outcomes.ordered(one);
+    return contended
+        && !ordered.tombstone()
+        && !insert.reusesKey()
+        && !(ordered.sameContent(insert) && draft.groups(insert).counters().isEmpty())
+        && draft.fit().formerly(ordered).isEmpty()
+        && history.isNew(ordered)
+        && new Duplicates(tx, applying.changes()).losesNothing(insert, ordered);
+  }
+
+  private void join(Resolution insert) {
+    RowImage sent = insert.sent();
+    Resolution one =
+        merge(
+            sent.edited(draft.groups(sent).upsert(sent.values()), false), Outcomes.ordered(insert));
+    outcomes.joins(sent);
+    outcomes.add(one, Optional.of(add(one, Objects.requireNonNull(one.result()).content())), true);
+  }
+
+  /** Resolves a write as concurrent with a stored row under its key. */
+  private Resolution merge(RowImage write, RowImage stored) {
+    RowState key = new RowState(new Race(true, false, window.originOf(write), null), stored);
+    return resolver.resolve(write, key, states.checks(tx.row(write), key));
   }
 
   /** The first change of a key wins over a later one, and any change of it over a delete. */

@@ -1,10 +1,10 @@
 package dev.marmot.node.replication.apply;
-import dev.marmot.sqlite.Constraints.Reference;
 
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Constraints.Reference;
 import dev.marmot.sqlite.DecisionLog.Event;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeTarget;
@@ -40,6 +40,7 @@ final class Draft {
 
   private final Map<Change, Event> departures = new HashMap<>();
 
+  private final Map<Change, Edit> inserts = new HashMap<>();
   private final List<RowImage> dropped = new ArrayList<>();
 
   /** The new rows that another insert has replaced, each with whether its children pass to that. */
@@ -190,7 +191,17 @@ final class Draft {
     return Optional.ofNullable(departures.get(change));
   }
 
-/** The origin has this row, but its update has had no effect. */
+  /** The change is this insert of an application. */
+  void inserted(Change change, RowImage sent) {
+    inserts.put(change, sent.edit());
+  }
+
+  /** The change's row with the edit of that insert; empty for any other change. */
+  Optional<RowImage> asInsert(Change change) {
+    return Optional.ofNullable(inserts.get(change)).map(it -> change.row().edited(it, false));
+  }
+
+  /** The origin has this row, but its update has had no effect. */
   void dropped(RowImage sent) {
     dropped.add(sent);
   }
@@ -199,7 +210,8 @@ final class Draft {
   boolean isDroppedParent(Reference reference, List<SqliteValue> values) {
     return reference.parentKey(values).isEmpty()
         && dropped.stream()
-            .anyMatch(it -> it.table().equals(reference.parentTable()) && reference.names(values, it));
+            .anyMatch(
+                it -> it.table().equals(reference.parentTable()) && reference.names(values, it));
   }
 
   /** The key of the row that stands for a removed one. */

@@ -34,7 +34,7 @@ record EarlierValues(ApplyTransaction tx) {
       Edit edit = row.edit();
       if (edit.isWhole()) {
         asPatch(tx.row(row)).ifPresent(patch -> inverses.add(inverse(patch)));
-      } else if (edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
+      } else if (edit.isPatch() && edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
         inverses.add(inverse(row));
       }
     }

@@ -117,6 +117,9 @@ final class FileFit implements Fit.Rules {
           ? new Key(row, Optional.of(ordered.keyOnly()), Optional.empty(), ordered)
           : waiting;
     }
+    if (replaces && ordered.tombstone() && target.keepsUpdatedRows(ordered.table())) {
+      return waiting;
+    }
     if (replaces) {
       return new Key(row, seen, Optional.of(fit.add(new Change(local, ordered, source))), ordered);
     }
@@ -261,7 +264,9 @@ final class FileFit implements Fit.Rules {
             .isEmpty();
   }
 
-/** In the mirror, a row may have the referenced value that a pending write has taken from it here. */
+  /**
+   * In the mirror, a row may have the referenced value that a pending write has taken from it here.
+   */
   private boolean hasOtherParentInMirror(Reference reference, List<SqliteValue> values) {
     return reference.parentKey(values).isEmpty()
         && !vacancies.of(reference, values).isEmpty()

@@ -33,7 +33,10 @@ record FirstClaims(
     } else if (!contended || !change.claims(collision)) {
       draft.fit().hold(change, Held.CONTESTED);
     } else if (change.isNew() || !tx.merging().orElseThrow().keeps(MergeRule.FIRST_CLAIM_WINS)) {
-      draft.displace(change, window.originOf(other), survivor(change.row(), other));
+      draft.displace(
+          change,
+          window.originOf(other),
+          absorbing(change, other).or(() -> survivor(change.row(), other)));
     } else {
       boolean key = Collections.disjoint(collision.columns(), change.columns());
       draft.undo(change, draft.without(change, collision.columns(), key), window.originOf(other));
@@ -48,6 +51,17 @@ record FirstClaims(
             && (writer == null
                 || writer.position() <= changes.base()
                 || writer.file() == changes.file()));
+  }
+
+  /** The key of the row that has got the increments of a duplicate, which then loses nothing. */
+  private Optional<RowImage> absorbing(Change change, RowImage winner) {
+    return draft
+        .asInsert(change)
+        .filter(it -> !tx.merging().orElseThrow().upserts(it.table()))
+        .filter(it -> new Duplicates(tx, changes).losesNothing(it, winner))
+        .map(Duplicates::increments)
+        .filter(it -> it.edit().former().isEmpty() || draft.absorb(it, winner))
+        .map(it -> Conflict.absorbing(winner));
   }
 
   /** The key of the row that gets the children, and perhaps the counters, of a removed one. */

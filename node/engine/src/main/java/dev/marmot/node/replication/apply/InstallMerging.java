@@ -1,5 +1,4 @@
 package dev.marmot.node.replication.apply;
-import java.util.HashMap;
 
 import com.google.common.base.Suppliers;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -21,6 +20,7 @@ import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -127,7 +127,7 @@ final class InstallMerging {
     }
   }
 
-/** The file must not take a row under its new key while it keeps it under the former one. */
+  /** The file must not take a row under its new key while it keeps it under the former one. */
   private void noteNewKey(ReplicaRow row) {
     Optional<RowImage> deferred =
         row.hidden()
@@ -247,7 +247,7 @@ final class InstallMerging {
   private RowImage marked(RowImage ordered, Optional<RowImage> seen) {
     WriterEntry replacer = replacer(ordered);
     Edit edit = ordered.tombstone() ? Edit.DELETE : Edit.INSERT;
-    
+
     if (replacer != null && replacer.sort() != WriterEntry.Sort.OTHER) {
       return ordered.edited(edit, false);
     }
@@ -257,7 +257,7 @@ final class InstallMerging {
         : ordered;
   }
 
-private RowImage linked(RowImage ordered) {
+  private RowImage linked(RowImage ordered) {
     RowImage newKey = newKeys.get(ordered.keyHash());
     Edit.Kind kind = ordered.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT;
     return newKey == null

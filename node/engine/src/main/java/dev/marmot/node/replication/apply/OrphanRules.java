@@ -206,6 +206,12 @@ final class OrphanRules {
 
   private void resolve(Child child, Fate fate) {
     Change change = draft.of(child.row());
+    if (change.wanted().tombstone()
+        && target.keepsUpdatedRows(child.row().table())
+        && give(change, Optional.of(change.wanted()), child, fate)) {
+      draft.entries(change).remove(Reason.DELETED); // an update keeps no row whose parent goes
+      return;
+    }
     OnDelete action = child.reference().onDelete();
     boolean isNew =
         change.isNew()

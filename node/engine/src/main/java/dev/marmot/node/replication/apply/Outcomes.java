@@ -1,6 +1,4 @@
 package dev.marmot.node.replication.apply;
-import java.util.HashSet;
-import java.util.Set;
 
 import dev.marmot.node.replication.apply.Resolver.Effect;
 import dev.marmot.node.replication.apply.Resolver.Resolution;
@@ -11,11 +9,13 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -65,7 +65,7 @@ final class Outcomes {
     conflicts.add(entry);
   }
 
-/** An insert is an update of the row that has its key, so concurrent updates of that stay. */
+  /** An insert is an update of the row that has its key, so concurrent updates of that stay. */
   void joins(RowImage insert) {
     joining.add(insert.keyHash());
   }

@@ -1,5 +1,4 @@
 package dev.marmot.node.replication.apply;
-import java.util.function.LongFunction;
 
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -162,7 +162,7 @@ final class RowHistory {
     return last.after().tombstone() && last.file() == 0;
   }
 
-private Event last(Event event) {
+  private Event last(Event event) {
     return last(event, log::ofKey);
   }
 
@@ -184,7 +184,7 @@ private Event last(Event event) {
     }
   }
 
-/** The key that the mirror has given the row which a file at a position has under this one. */
+  /** The key that the mirror has given the row which a file at a position has under this one. */
   static Optional<RowImage> newKey(
       RowImage key, long position, long file, LongFunction<List<Event>> ofKey) {
     List<Event> departures =

@@ -93,7 +93,7 @@ public final class WriterWindow {
         && (other == null || other.position() < patch.position());
   }
 
-/**
+  /**
    * The last write that may have replaced the row, if it is another file's and comes after a
    * position, and this file has not {@linkplain #joined joined} that row since.
    */

@@ -147,7 +147,7 @@ public final class Cutter {
 
   /** There, only a tombstone names a new key. */
   private static RowImage inFormatFive(RowImage row) {
-    return row.tombstone() || row.edit().newKey().isEmpty()
+    return row.edit().kind() != Edit.Kind.INSERT
         ? row
         : row.edited(Edit.of(row.edit().kind()), row.over());
   }

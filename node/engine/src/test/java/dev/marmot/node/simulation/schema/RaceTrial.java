@@ -90,7 +90,7 @@ final class RaceTrial implements AutoCloseable {
                 (seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withWholeTransactions()
                     .decidingIf(() -> !this.former)
-                    .withMerging(counters, Set.of()));
+                    .withMerging(counters + (seed % 8 == 1 ? "; keep *" : ""), Set.of()));
   }
 
   private String schema() {

@@ -2,6 +2,7 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.ChangePolicyRequest;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.PolicyReply;
@@ -63,6 +64,13 @@ record PolicyHandler(NodeParts node) {
       if (!present.rules().contains(rule)) {
         throw ClusterFaults.invalid(
             "remove: the policy has no rule `%s`; see `marmot policy`".formatted(rule));
+      }
+    }
+    for (PolicyRule rule : added) {
+      if (node.peers().clusterFormat() < ClusterFormat.DECIDING && view().needsFormatSix(rule)) {
+        throw ClusterFaults.invalid(
+            "add: nodes of 1.1.0 do not know the rule `%s`; upgrade all nodes first"
+                .formatted(rule));
       }
     }
     List<String> problems =

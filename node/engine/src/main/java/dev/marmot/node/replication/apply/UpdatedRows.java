@@ -1,0 +1,57 @@
+package dev.marmot.node.replication.apply;
+
+import dev.marmot.node.replication.apply.Resolver.Resolution;
+import dev.marmot.node.replication.apply.RowState.Race;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.RowImage;
+import java.util.Optional;
+
+/**
+ * The rule {@code keep}: an update keeps its row against a concurrent delete, whichever is ordered
+ * first. Confined to one change set.
+ */
+record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying applying) {
+  /** Whether an update is to have an effect although an application has deleted its row. */
+  boolean outlastsDelete(RowImage update, RowImage ordered, WriterEntry replacer) {
+    return replacer.sort() == WriterEntry.Sort.DELETED
+        && replacer.origin() != 0
+        && !update.tombstone()
+        && !update.resent()
+        && !(update.edit().isPatch() && update.edit().former().isEmpty())
+        && target.keepsUpdatedRows(update.table())
+        && (!ordered.tombstone()
+            || history
+                .departure(update)
+                .filter(it -> it.kind() == Event.Kind.CHANGED && it.after().tombstone())
+                .isPresent());
+  }
+
+  /**
+   * Undoes a delete that had not seen an update, and logs the delete that loses in either order.
+   *
+   * @param gone how the row had left its key
+   */
+  void decide(Resolution one, Change change, Optional<Event> gone) {
+    Race race = one.key().race();
+    if (!race.concurrent() || !target.keepsUpdatedRows(change.former().table())) {
+      return;
+    }
+    RowImage key = change.former().keyOnly();
+    if (change.wanted().tombstone() && race.overwrites()) {
+      draft.log(change, key, Reason.DELETED, race.writer(), Optional.empty());
+      draft.set(change, change.former());
+    } else if (change.isNew() && gone.filter(it -> !it.kind().isOfOrigin()).isPresent()) {
+      int origin = applying.changes().origin();
+      draft.departed(change, gone.get());
+      draft
+          .entries(change)
+          .put(
+              Reason.DELETED,
+              new Conflict(key, race.writer(), origin, applying.position(), Reason.DELETED));
+    }
+  }
+}
