@@ -208,14 +208,16 @@ public final class CaptureSide implements AutoCloseable {
       long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
     beginLogged();
     try {
-      if (!tracker.isKnown() || beforeImages.awaitsMirror(base.number(-1))) {
+      long position = base.number(-1);
+      if (!tracker.isKnown() || beforeImages.awaitsMirror(position)) {
         return Optional.empty();
       }
       Optional<CapturedChanges> read =
           read(
               afterSeq,
               tracker.known().isPresent() ? schema.begin(afterSeq, limits) : limits,
-              state);
+              state,
+              position);
       if (read.isEmpty()) {
         return read;
       }
@@ -269,8 +271,8 @@ public final class CaptureSide implements AutoCloseable {
     end.update();
   }
 
-  private Optional<CapturedChanges> read(long afterSeq, CaptureLimits limits, ReplicaState state)
-      throws SQLException {
+  private Optional<CapturedChanges> read(
+      long afterSeq, CaptureLimits limits, ReplicaState state, long position) throws SQLException {
     setBack.run(state, newestSeq.number(0), seqFloor);
     LogTail tail = readTail(afterSeq, limits);
     if (tail.newest() == 0) {
@@ -312,7 +314,7 @@ public final class CaptureSide implements AutoCloseable {
       if ((cost >= most || (bytes > limits.bytes() && !rows.isEmpty()))
           && PartEnd.mayPrecede(image, changed, rows)) {
         new PartEnd(tracker, keptAway, tail.changed(), maxSeq, kept).addTo(rows, tail.newest());
-        return Optional.of(changes(rows, afterSeq, maxSeq, state, false, kept));
+        return Optional.of(changes(rows, afterSeq, maxSeq, state, position, false, kept));
       }
       rows.add(image);
       cost += tail.fits() ? 1 : changed.table().cost();
@@ -323,7 +325,8 @@ public final class CaptureSide implements AutoCloseable {
         fits.add(heldBack(entry.getKey(), changed, 0));
       }
     }
-    CapturedChanges changes = changes(rows, afterSeq, tail.newest(), state, tail.complete(), kept);
+    CapturedChanges changes =
+        changes(rows, afterSeq, tail.newest(), state, position, tail.complete(), kept);
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
   }
 
@@ -367,6 +370,7 @@ public final class CaptureSide implements AutoCloseable {
       long afterSeq,
       long maxSeq,
       ReplicaState state,
+      long position,
       boolean complete,
       boolean kept)
       throws SQLException {
@@ -377,7 +381,7 @@ public final class CaptureSide implements AutoCloseable {
         rows,
         maxSeq,
         new LogRow(newest, (int) mark.bind(1, newest).number(0)),
-        base.number(-1),
+        position,
         state.schemaVersion(),
         state.file(),
         complete,

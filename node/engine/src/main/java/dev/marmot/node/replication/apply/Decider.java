@@ -35,6 +35,12 @@ import org.jspecify.annotations.Nullable;
  * set.
  */
 final class Decider {
+  /**
+   * The feed has its events in this order, so a consumer frees a UNIQUE value before it is taken.
+   */
+  private static final Comparator<RowImage> DELETES_FIRST =
+      Comparator.comparing(row -> !row.tombstone());
+
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final WriterWindow window;
@@ -84,7 +90,7 @@ final class Decider {
     rows.forEach(this::pair);
     Set<RowImage> paired = new HashSet<>(formerKeys.values());
     // An insert has to know whether the row under its key is leaving.
-    for (RowImage row : rows) {
+    for (RowImage row : rows.stream().sorted(DELETES_FIRST).toList()) {
       if (!isInsert(row) && !(row.tombstone() && paired.contains(row))) {
         update(row);
       } else if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
