@@ -10,12 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import bulk, counters, memory, parents, passwords, restarts, shop
+from . import bulk, counters, memory, parents, passwords, restarts, shop, site
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
-    "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk, "restarts": restarts.restarts}
+    "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
+    "restarts": restarts.restarts}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -42,6 +43,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   parents    posts are deleted while others comment on them and tag them; foreign keys hold
   shop       all find or create the same customers and counters, and move stock to deleted depots; a plain file
              is the oracle, and PostgreSQL applies the feed
+  site       posts keep their ids through three table rebuilds; a hit counter, a cache and a stale expiry job
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes

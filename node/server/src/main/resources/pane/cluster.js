@@ -102,11 +102,13 @@ export function Logs({ status, act, open }) {
       h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "group"),
         members.map((member) => h("th", { scope: "col", key: member.node, class: member.reachable ? "" : "dead" },
           name(member.node), note(member) && ` (${note(member)})`)),
-        h("th", { scope: "col", class: "number" }, "term"), h("th", { scope: "col", class: "number" }, "lag"))),
+        h("th", { scope: "col", class: "number" }, "term"), h("th", { scope: "col", class: "number" }, "lag"),
+        h("th", { scope: "col", class: "number", title: "Small commits pass only the order log" }, "entries/min"))),
       h("tbody", {}, status.logs.map((log) => h("tr", { key: log.log },
         h("th", { scope: "row" }, log.name, !led(log) && [" ", h("span", { class: "tag bad" }, "no leader")]),
         members.map((member) => h("td", { key: member.node, "data-log": log.log, "data-node": member.node,
           class: !member.reachable ? "dead" : over === log.log + "/" + member.node ? "over" : "", ...(canLead(member) && target(log, member.node)) },
           h(Replica, { log, member, onClick: () => open({ kind: "move", log, members, move }) }))),
-        h("td", { class: "number" }, count(log.term)), h("td", { class: "number" }, count(log.lag))))))));
+        h("td", { class: "number" }, count(log.term)), h("td", { class: "number" }, count(log.lag)),
+        h("td", { class: "number" }, count(log.recentEntries))))))));
 }

@@ -44,6 +44,11 @@ public interface RaftNode extends OrderedLogs, AutoCloseable {
   /** How large this node's copy of one of those logs is on the disk, which it asks. */
   long bytes(LogId log);
 
+  /** How many entries of that log were handed to the listener in the last minute. */
+  default long recentEntries(LogId log) {
+    return 0;
+  }
+
   /** Why this node has closed its logs until the disk has room again; empty while they are open. */
   default Optional<String> shortage() {
     return Optional.empty();

@@ -24,6 +24,7 @@ import dev.marmot.node.peer.ConflictCalls;
 import dev.marmot.node.peer.ConflictExchange;
 import dev.marmot.node.peer.ConflictFetcher;
 import dev.marmot.node.peer.ConflictSharing;
+import dev.marmot.node.peer.KeySpreading;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.peer.SettingsWatch;
@@ -53,6 +54,7 @@ import dev.marmot.node.verify.LeftOutRows;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.node.verify.Verifier;
 import dev.marmot.node.verify.VerifyReadings;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.NodeId;
@@ -142,7 +144,7 @@ final class Assembly {
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
     SettingsWatch settings = settings(store);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
-    addAll(handlers, MirrorSurvey.handlers(replicator));
+    addAll(handlers, MirrorSurvey.handlers(replicator), KeySpreading.handlers(store, replicator));
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
     Availability availability = new Availability(config, parts, replica, proxy);
@@ -289,6 +291,8 @@ final class Assembly {
 
   private void addCalls(CallHandlers handlers, NodeParts node, Opened opened) throws IOException {
     registrar.addTo(handlers, () -> DataSize.ofDatabase(config.database()));
+    handlers.on(
+        ControlGrpc.getSpreadKeysMethod(), it -> KeySpreading.ask(node.raft(), config.self(), it));
     opened
         .availability()
         .addTo(

@@ -273,6 +273,9 @@ final class Availability implements Served {
             throw new UncheckedIOException("cannot record that the application has run", e);
           }
         });
+    if (exec.waits()) {
+      supervisor.waitUntil(replica::hasCaughtUp);
+    }
     supervisor.relaySignals();
     supervisor.start();
     supervised = Optional.of(supervisor);

@@ -164,6 +164,10 @@ final class LocalLogs {
     return copies.copy(log).floor();
   }
 
+  long recentEntries(LogId log) {
+    return copies.copy(log).recent().count(System.nanoTime());
+  }
+
   /** Empty when unknown. */
   Optional<NodeId> leader(LogId log) {
     return copies.division(log).flatMap(it -> RaftNames.node(it.getInfo().getLeaderId()));

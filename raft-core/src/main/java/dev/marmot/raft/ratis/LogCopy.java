@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogCopy {
   private final LogId log;
+  private final RecentEntries recent = new RecentEntries();
   private final CopyFloor floor;
   private final AtomicLong committed = new AtomicLong(LogPosition.NONE.index());
   private volatile @Nullable NodeId otherLeader;
@@ -123,5 +124,9 @@ final class LogCopy {
 
   void trouble(@Nullable String what) {
     trouble = what;
+  }
+
+  RecentEntries recent() {
+    return recent;
   }
 }

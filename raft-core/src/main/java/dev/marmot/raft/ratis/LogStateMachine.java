@@ -198,6 +198,7 @@ final class LogStateMachine extends BaseStateMachine {
     if (payload.equals(EntryBytes.NUDGE)) {
       return;
     }
+    copy.recent().add(System.nanoTime());
     try {
       listener.committed(log, position, payload);
     } catch (RuntimeException | Error e) {

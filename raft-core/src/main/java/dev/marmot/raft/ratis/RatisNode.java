@@ -208,6 +208,12 @@ public final class RatisNode implements RaftNode {
   }
 
   @Override
+  public long recentEntries(LogId log) {
+    Running now = running;
+    return now == null ? 0 : now.logs().recentEntries(log);
+  }
+
+  @Override
   public Optional<String> shortage() {
     return room.shortage();
   }

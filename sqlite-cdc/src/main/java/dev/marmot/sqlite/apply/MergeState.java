@@ -68,7 +68,7 @@ public final class MergeState {
   private @Nullable FileSchema uncertainIn;
 
   /** Thread-safe. */
-  private final Map<String, Conflict> lastWarnings = new ConcurrentSkipListMap<>();
+  private final Map<String, Warning> lastWarnings = new ConcurrentSkipListMap<>();
 
   // Of the present transaction.
   private MergePolicy policy;
@@ -78,7 +78,7 @@ public final class MergeState {
   private final Set<Long> rebased = new HashSet<>();
   private final Map<Long, Long> cancelled = new HashMap<>();
   private final Set<Long> invalid = new HashSet<>();
-  private final Map<String, Conflict> warnings = new HashMap<>();
+  private final Map<String, Warning> warnings = new HashMap<>();
   private final List<RenumberedRow> renumbered = new ArrayList<>();
   private final Map<Long, RenumberedRow> arrived = new HashMap<>();
   private long covered;
@@ -343,14 +343,20 @@ public final class MergeState {
     return rebased;
   }
 
-  /** A write could not be undone, or a row was renumbered. */
-  void warn(Conflict entry) {
+  /**
+   * A write could not be undone, or a row was renumbered. Immutable.
+   *
+   * @param migrated whether its table has just been changed
+   */
+  public record Warning(Conflict entry, boolean migrated) {}
+
+  void warn(Conflict entry, boolean migrated) {
     boolean renumbered = entry.reason() == Conflict.Reason.RENUMBERED;
-    warnings.put(renumbered + entry.losing().table(), entry);
+    warnings.put(renumbered + entry.losing().table(), new Warning(entry, migrated));
   }
 
   /** Of each table, the last entry of either kind since the start. Thread-safe. */
-  public List<Conflict> lastWarnings() {
+  public List<Warning> lastWarnings() {
     return List.copyOf(lastWarnings.values());
   }
 

@@ -561,7 +561,7 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public void notUndone(Conflict conflict) {
-    state.warn(conflict);
+    state.warn(conflict, false);
   }
 
   @Override

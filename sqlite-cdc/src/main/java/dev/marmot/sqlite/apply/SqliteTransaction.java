@@ -38,6 +38,9 @@ import java.util.function.Consumer;
 
 /** One apply transaction on the write connection. Confined to the applier thread. */
 public final class SqliteTransaction implements ApplyTransaction {
+  /** A renumbering so soon after a change of its table is blamed on that. */
+  private static final int MIGRATION_POSITIONS = 1_000;
+
   private static final int MANY_ROWS = 500;
 
   /**
@@ -286,7 +289,12 @@ public final class SqliteTransaction implements ApplyTransaction {
     RowKey key = key(conflict.losing());
     open.run("log a conflict", () -> side.kept().conflicts().add(key, conflict));
     if (conflict.reason() == Conflict.Reason.RENUMBERED) {
-      side.merging().warn(conflict);
+      long recently = conflict.position() - MIGRATION_POSITIONS;
+      side.merging()
+          .warn(
+              conflict,
+              find(conflict.losing()) instanceof TableRow row
+                  && side.tracker().isAlteredAfter(row.table().schema(), 0, recently));
     }
   }
 

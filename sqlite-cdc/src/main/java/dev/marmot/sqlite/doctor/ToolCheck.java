@@ -29,6 +29,11 @@ final class ToolCheck {
               "push proposes to drop Marmot's tables",
               "in drizzle.config.ts, set tablesFilter: [\"!__marmot_*\"]"),
           new Inspector(
+              "PocketBase",
+              Set.of("_collections", "_params", "_superusers"),
+              "it caches its collections and settings, so other nodes keep old rules and accept revoked tokens",
+              "install the hook of docs/guides/pocketbase.md on every server"),
+          new Inspector(
               "Rails",
               Set.of("ar_internal_metadata"),
               "it dumps Marmot's tables into schema.rb",
@@ -61,7 +66,7 @@ final class ToolCheck {
 
   private ToolCheck() {}
 
-  /** A tool that compares the file's whole schema with the one that it expects. */
+  /** A tool that needs a setting, most often because it compares the file's whole schema. */
   private record Inspector(String name, Set<String> tables, String what, String advice) {}
 
   static void run(Connection connection, DatabaseSchema schema, Findings findings)

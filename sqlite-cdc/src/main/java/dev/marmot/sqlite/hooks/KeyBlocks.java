@@ -18,6 +18,7 @@ import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Map;
@@ -40,6 +41,7 @@ public final class KeyBlocks {
   private final @Nullable Supplier<ReplicaState> state;
   private final Supplier<Optional<ClusterSettings>> settings;
   private volatile boolean forAll;
+  private volatile long spreadUntilNanos = System.nanoTime();
 
   /** What decides about the triggers and blocks of all tables. */
   public record Wanted(Optional<KeyLayout> layout, Optional<Boolean> keepBoth) {}
@@ -79,7 +81,15 @@ public final class KeyBlocks {
 
   /** Empty if no table is to have blocks under these settings and in this state. */
   public Optional<KeyLayout> layout(Optional<ClusterSettings> under, ReplicaState now) {
-    return owner.filter(it -> forAll).flatMap(it -> KeyLayout.of(it, under, now));
+    return owner
+        .filter(it -> forAll)
+        .flatMap(it -> KeyLayout.of(it, under, now))
+        .map(it -> System.nanoTime() - spreadUntilNanos < 0 ? it.spread() : it);
+  }
+
+  /** The layout is {@linkplain KeyLayout#spread spread} for so long from now on. */
+  public void spread(Duration time) {
+    spreadUntilNanos = System.nanoTime() + time.toNanos();
   }
 
   /** As of the last commit. */

@@ -19,6 +19,10 @@ public record BlockRule(long period, long home, long length, long span, long mem
     return key > 0 && Math.floorMod(key - home, period) < length;
   }
 
+  BlockRule withSpan(long keys) {
+    return new BlockRule(period, home, length, keys, members);
+  }
+
   /** Whether a statement may begin with the key after this one. */
   public boolean hasRoomAfter(long key) {
     return Math.floorMod(key + 1 - home, period) < span;

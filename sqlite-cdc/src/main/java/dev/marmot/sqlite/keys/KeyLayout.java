@@ -92,6 +92,14 @@ public record KeyLayout(BlockRule low, BlockRule high, TablePatterns except) {
     return rule.equals(low) || rule.equals(high);
   }
 
+  /**
+   * The same blocks, each of which takes only one statement. The keys after any row of this node
+   * are then free for a rebuilt table on another node, which goes on after its largest key.
+   */
+  public KeyLayout spread() {
+    return new KeyLayout(low.withSpan(1), high.withSpan(1), except);
+  }
+
   /** The first block above a key, in a table in which this node had none. */
   public Block above(long number, String table, long floor, long used) {
     return Math.max(floor, used) < SMALL_FROM || low.equals(high)

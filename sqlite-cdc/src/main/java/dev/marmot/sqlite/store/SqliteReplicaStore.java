@@ -28,6 +28,7 @@ import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
+import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.settings.ClusterSettings;
@@ -40,6 +41,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -413,6 +415,28 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** How the file writes text: what the bytes of {@link dev.marmot.sqlite.SqliteValue.Text} are. */
   public Charset charset() {
     return sides().status().charset();
+  }
+
+  /** See {@link KeyBlocks#spread}. The blocks follow within seconds. Thread-safe. */
+  public void spreadKeys(Duration time) {
+    file.sides().hooks().blocks().spread(time);
+  }
+
+  /** Has them follow now, on the applier's thread; false during a migration in this file. */
+  public boolean followKeyLayout() {
+    return file.sides().followKeyLayout();
+  }
+
+  /**
+   * {@link RowImage#keyHash} of a key as an operator types it.
+   *
+   * @throws IllegalArgumentException if there is no such table, or the key does not fit it
+   */
+  public long keyHash(String table, String key) {
+    Charset charset = charset();
+    return file.sides()
+        .status()
+        .withSchema("read the key", (in, schema) -> TypedKey.hash(in, schema, table, key, charset));
   }
 
   @Override

@@ -299,6 +299,12 @@ record StoreSides(
     return !write.keys().areDeferred();
   }
 
+  /** False if a migration in this file keeps its blocks from following the layout. */
+  boolean followKeyLayout() {
+    watch.run("install the key blocks", this::renewKeyBlocks);
+    return !write.keys().areStale();
+  }
+
   private void renewTriggers() throws SQLException {
     renewKeyBlocks();
     if (write.sends()) {

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toList;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.HeldBackRow;
+import dev.marmot.sqlite.apply.MergeState;
 import dev.marmot.sqlite.apply.TriggerSuspension.Passed;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -42,13 +43,21 @@ final class Warnings {
         + " this warning";
   }
 
-  static String of(Conflict entry) {
-    return entry.reason() == Conflict.Reason.RENUMBERED ? renumbered(entry) : notUndone(entry);
+  static String of(MergeState.Warning warning) {
+    Conflict entry = warning.entry();
+    return entry.reason() == Conflict.Reason.RENUMBERED
+        ? renumbered(entry, warning.migrated())
+        : notUndone(entry);
   }
 
-  private static String renumbered(Conflict entry) {
-    return "table %s: rows were renumbered, last at position %d, so ids that the application has handed out may name other rows now; see `marmot conflicts --reason RENUMBERED`, and insert fewer rows per statement or raise --key-reserve; a restart clears this warning"
-        .formatted(entry.losing().table(), entry.position());
+  private static String renumbered(Conflict entry, boolean migrated) {
+    return "table %s: rows were renumbered, last at position %d, so ids that the application has handed out may name other rows now; see `marmot conflicts --reason RENUMBERED`. %s; a restart clears this warning"
+        .formatted(
+            entry.losing().table(),
+            entry.position(),
+            migrated
+                ? "A migration had just changed the table, and a rebuilt table takes other nodes' ids for a moment: run migrations with `marmot migrate`"
+                : "A statement has overrun its key block: insert fewer rows per statement or raise --key-reserve");
   }
 
   /** A write has lost a conflict, and the row's former values were refused, too. */

@@ -108,6 +108,8 @@ final class HelpExamples {
       marmot work --cancel Verify
       # Collect diagnostics for a bug report.
       marmot support-bundle support.zip
+      # Migrate on this node while all nodes take writes.
+      marmot migrate -- python manage.py migrate
       # Wait up to two minutes.
       marmot barrier --timeout 2m
       # After a write, get a position that includes it.

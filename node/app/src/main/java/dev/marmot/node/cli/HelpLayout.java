@@ -22,7 +22,8 @@ final class HelpLayout {
           TaskGroup.of("Monitor", "status top events log-level work support-bundle"),
           TaskGroup.of("Wait for replication", "barrier position wait"),
           TaskGroup.of(
-              "Check and repair data", "verify conflicts policy held retry removals schema"),
+              "Check and repair data",
+              "verify conflicts policy held retry removals schema migrate"),
           TaskGroup.of(
               "Manage the cluster",
               "app primary writers shards move drain rebalance remove voting"),

@@ -163,6 +163,7 @@ public final class Main implements Runnable {
     all.put("retry", () -> new RetryCommand(environment));
     all.put("removals", () -> RemovalsCommand.line(environment));
     all.put("schema", () -> SchemaCommand.line(environment));
+    all.put("migrate", () -> MigrateCommand.line(environment));
     all.put("shards", () -> new ShardsCommand(environment));
     all.put("move", () -> new MoveCommand(environment));
     all.put("drain", () -> new DrainCommand(environment));

@@ -45,6 +45,9 @@ final class MoveCommand extends ReplyCommand {
             .map(shard -> shard == 0 ? "the order log" : "shard " + shard)
             .collect(Collectors.joining(", "));
     tell(reply, "n" + reply.getTo() + " leads " + names);
+    if (!reply.getEffect().isEmpty()) {
+      note(reply.getEffect());
+    }
     return ExitCode.OK;
   }
 }

@@ -3,6 +3,8 @@ package dev.marmot.node.cli;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.ProtoJson;
+import dev.marmot.proto.v1.LocateRowReply;
+import dev.marmot.proto.v1.LocateRowRequest;
 import dev.marmot.proto.v1.SetShardsReply;
 import dev.marmot.proto.v1.SetShardsRequest;
 import dev.marmot.proto.v1.ShardsReply;
@@ -14,7 +16,8 @@ import picocli.CommandLine.Parameters;
 
 /** {@code marmot shards}. Confined to the main thread. */
 @Command(
-    description = "Shows shard leaders and progress, or sets the shard count.",
+    description =
+        "Shows shard leaders and traffic, finds the shard of a row, or sets the shard count.",
     mixinStandardHelpOptions = true)
 final class ShardsCommand extends PaneCommand {
   @Option(
@@ -23,9 +26,10 @@ final class ShardsCommand extends PaneCommand {
   private boolean json;
 
   @Parameters(
-      paramLabel = "set N",
+      paramLabel = "set N | locate TABLE KEY",
       arity = "0..*",
-      description = "Use N shards for new changes. All members must be up.")
+      description =
+          "Use N shards for new changes; all members must be up. Or show the shard and leader of a row.")
   private List<String> words = List.of();
 
   ShardsCommand(Environment environment) {
@@ -38,10 +42,12 @@ final class ShardsCommand extends PaneCommand {
       show();
     } else if (words.size() == 2 && words.get(0).equals("set")) {
       set(Numbers.shards(words.get(1)));
+    } else if (words.size() > 2 && words.get(0).equals("locate")) {
+      locate(words.get(1), String.join(",", words.subList(2, words.size())));
     } else {
       throw new ControlException(
           Kind.INVALID,
-          "cannot do `shards %s`: only `shards [--json]` and `shards set N` are known"
+          "cannot do `shards %s`: only `shards [--json]`, `shards set N` and `shards locate TABLE KEY` are known"
               .formatted(String.join(" ", words)));
     }
     return ExitCode.OK;
@@ -50,6 +56,21 @@ final class ShardsCommand extends PaneCommand {
   private void show() {
     ShardsReply reply = node().ask(stub -> stub.shards(ShardsRequest.getDefaultInstance()));
     out().println(json ? ProtoJson.pretty(reply.getShardsList()) : ShardsTable.render(reply));
+  }
+
+  private void locate(String table, String key) {
+    LocateRowRequest request = LocateRowRequest.newBuilder().setTable(table).setKey(key).build();
+    LocateRowReply reply = node().ask(stub -> stub.locateRow(request));
+    String text =
+        "shard %d, %s"
+            .formatted(
+                reply.getShard(),
+                reply.getLeader() == 0 ? "no leader" : "led by n" + reply.getLeader());
+    if (reply.getInlineLimit() > 0) {
+      text +=
+          "; change sets below %d bytes skip it (--inline-limit)".formatted(reply.getInlineLimit());
+    }
+    out().println(json ? ProtoJson.line(reply) : text);
   }
 
   private void set(int shards) {

@@ -23,7 +23,8 @@ final class ShardsTable {
                 "BYTES",
                 "VOTERS",
                 "LISTENERS",
-                "STATE");
+                "STATE",
+                "ENTRIES/MIN");
     row(table, "order", shards.getOrder());
     for (ShardStatus shard : shards.getShardsList()) {
       row(table, Integer.toString(shard.getShard()), shard);
@@ -49,7 +50,8 @@ final class ShardsTable {
         shard.getBytes(),
         nodes(shard.getVotersList()),
         nodes(shard.getListenersList()),
-        shard.getActive() ? "active" : "retired");
+        shard.getActive() ? "active" : "retired",
+        shard.getRecentEntries());
   }
 
   private static String nodes(List<Integer> nodes) {

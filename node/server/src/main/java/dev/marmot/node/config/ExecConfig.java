@@ -16,6 +16,7 @@ import java.util.function.UnaryOperator;
  * @param grace how long the application may take to exit; empty for the defaults
  * @param passed variables that the application gets although they are Marmot's
  * @param health empty if only its process is watched
+ * @param waits whether it starts only on a file that has caught up
  * @param release names the application's version, which is tried before this node is ready
  */
 public record ExecConfig(
@@ -24,6 +25,7 @@ public record ExecConfig(
     Optional<Duration> grace,
     Set<String> passed,
     Optional<HealthConfig> health,
+    boolean waits,
     Optional<String> release,
     Optional<ExecProgram> program) {
   /** The option that holds the command. */
@@ -37,6 +39,7 @@ public record ExecConfig(
 
   private static final String BEFORE = "exec-before";
   private static final String STOP = "exec-stop";
+  private static final String WAIT = "exec-wait";
 
   /** The options that hold a command line. */
   static final Set<String> COMMANDS = Set.of(OPTION, BEFORE, STOP);
@@ -89,6 +92,10 @@ public record ExecConfig(
         USER,
         "NAME",
         "Run the application as this user, who cannot read Marmot's keys. Marmot then runs as root.");
+    NodeOptions.flag(
+        spec,
+        WAIT,
+        "Start the application only once this node has caught up; by default it starts on old rows after 5 s.");
     HealthConfig.describe(spec);
   }
 
@@ -116,6 +123,10 @@ public record ExecConfig(
     if (user.isPresent() && command.isEmpty()) {
       values.fault(USER, "needs --exec", user.get());
     }
+    boolean waits = values.flag(WAIT, false);
+    if (waits && command.isEmpty()) {
+      values.fault(WAIT, "needs --exec", "");
+    }
     UnaryOperator<String> asUser = text -> user.map(name -> as(name, text)).orElse(text);
     return command
         .map(text -> before.map(first -> bash(first) + " && exec " + bash(text)).orElse(text))
@@ -127,6 +138,7 @@ public record ExecConfig(
                     grace,
                     passed,
                     health,
+                    waits,
                     release,
                     ExecProgram.of(before.or(() -> command).orElseThrow())));
   }

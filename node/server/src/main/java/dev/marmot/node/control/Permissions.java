@@ -19,6 +19,7 @@ final class Permissions {
           "Events",
           "History",
           "Shards",
+          "LocateRow",
           "Primary",
           "Policy",
           "SchemaChanges",

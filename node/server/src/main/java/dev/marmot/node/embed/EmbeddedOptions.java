@@ -37,6 +37,7 @@ record EmbeddedOptions(NodeConfig config, boolean allowSecondSqlite, List<String
           "exec-stop",
           "exec-grace",
           "exec-env",
+          "exec-wait",
           "follow",
           "log-level",
           "log-format",

@@ -60,6 +60,7 @@ public final class Supervisor implements AutoCloseable {
   private volatile State state = State.STOPPED;
   private volatile Duration healthyFor = Duration.ZERO;
   private volatile BooleanSupplier onTrial = () -> false;
+  private volatile BooleanSupplier caughtUp = () -> true;
   private volatile String stopSignal = "TERM";
   private volatile Runnable onFirstRun = () -> {};
   private final AtomicLong failures = new AtomicLong();
@@ -164,6 +165,11 @@ public final class Supervisor implements AutoCloseable {
     onTrial = untried;
   }
 
+  /** The application does not start before this holds. */
+  public void waitUntil(BooleanSupplier fileHasCaughtUp) {
+    caughtUp = fileHasCaughtUp;
+  }
+
   /** Calls back once, when the application has been healthy. */
   public void onFirstRun(Runnable action) {
     onFirstRun = action;
@@ -188,6 +194,9 @@ public final class Supervisor implements AutoCloseable {
             Stream.of(
                 warning,
                 port.warning().orElse(null),
+                access.view().readable() && !caughtUp.getAsBoolean()
+                    ? "the application waits until this node has caught up (--exec-wait), which needs a majority"
+                    : null,
                 state == State.UNHEALTHY ? "the application does not pass its health check" : null),
             stopWarnings.stream())
         .filter(Objects::nonNull)
@@ -360,6 +369,7 @@ public final class Supervisor implements AutoCloseable {
   private boolean mayStart(View view) {
     return granted != null
         && upstream.hold().permits()
+        && caughtUp.getAsBoolean()
         && (view.serving() || (view.role() == WriterRole.WRITER && view.readable()))
         && System.nanoTime() - nextStart >= 0;
   }

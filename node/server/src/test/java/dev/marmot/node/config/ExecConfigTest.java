@@ -37,6 +37,7 @@ class ExecConfigTest {
                 Optional.empty(),
                 Set.of("AUTH_KEY", "B"),
                 Optional.empty(),
+                false,
                 Optional.empty(),
                 Optional.of(new ExecProgram("serve"))));
     assertThat(config.options()).containsEntry("exec", "set");

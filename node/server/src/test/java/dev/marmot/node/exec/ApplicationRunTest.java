@@ -187,6 +187,7 @@ class ApplicationRunTest {
             Optional.empty(),
             Set.of(),
             Optional.empty(),
+            false,
             Optional.empty(),
             Optional.empty());
     ApplicationCommand command =

@@ -128,6 +128,7 @@ final class ForeignListenerTest {
                     Optional.empty(),
                     Set.of(),
                     Optional.empty(),
+                    false,
                     Optional.empty(),
                     Optional.empty()),
                 new NodeId(1),

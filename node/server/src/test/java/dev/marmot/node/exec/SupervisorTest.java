@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -86,6 +87,22 @@ class SupervisorTest {
 
     started(1);
     assertThat(lines("events")).containsExactly("2 5 " + folder.resolve("app.db") + " grüß");
+  }
+
+  @Test
+  void application_thatIsToWait_startsOnceItsFileHasCaughtUp() {
+    AtomicBoolean caughtUp = new AtomicBoolean();
+    supervise(POLITE);
+    supervisor.waitUntil(caughtUp::get);
+    access.become(WriterRole.WRITER, 0, true);
+    until(() -> supervisor.warnings().toString().contains("--exec-wait"));
+    assertThat(supervisor.halt().join().texts()).isEmpty(); // a step has run since
+    assertThat(supervisor.state()).isEqualTo(Supervisor.State.STOPPED);
+
+    caughtUp.set(true);
+
+    started(1);
+    assertThat(supervisor.warnings()).isEmpty();
   }
 
   @Test
@@ -416,6 +433,7 @@ class SupervisorTest {
             Optional.of(grace),
             Set.of("MARMOT_USER"),
             health,
+            false,
             Optional.empty(),
             Optional.empty()),
         new NodeId(2),

@@ -172,8 +172,12 @@ public final class Cutter {
   /** Compresses rows; a frame that is too large for one log entry continues in further pieces. */
   private void addPieces(List<Piece> pieces, List<RowImage> rows) {
     ByteString frame = UnsafeByteOperations.unsafeWrap(ChangeSetCodec.encode(rows));
-    int shard = 1 + (int) Long.remainderUnsigned(rows.get(0).keyHash(), shards.getAsInt());
-    addPieces(pieces, frame, shard);
+    addPieces(pieces, frame, shardOf(rows.get(0).keyHash(), shards.getAsInt()));
+  }
+
+  /** The shard of a chunk whose first row has this key hash. */
+  public static int shardOf(long keyHash, int shards) {
+    return 1 + (int) Long.remainderUnsigned(keyHash, shards);
   }
 
   private void addPieces(List<Piece> pieces, ByteString frame, int shard) {

@@ -188,7 +188,7 @@ public final class MemberHealth {
                     .addCertificatesBuilder()
                     .setOption(option)
                     .setExpiresMillis(end.toEpochMilli()));
-    raft.status().forEach(one -> reply.addLogs(StatusHandler.log(one, applied(one))));
+    raft.status().forEach(one -> reply.addLogs(StatusHandler.log(one, applied(one), raft)));
     data.describe(reply);
     reply.setToleratedFailures(MemberStatuses.toleratedFailures(reply.getMembersList()));
     return reply.build();

@@ -70,6 +70,7 @@ public final class NodeControl implements ServerControl {
         PositionHandler.ofDatabase(node.config().self().value(), node.replica(), node.replicator());
     PrimaryCalls primary = new PrimaryHandler(node).calls();
     RemoveHandler removal = removal(node, this::obstacle);
+    RoutingHandler routing = new RoutingHandler(node);
     this.handlers =
         addRowCalls(new PrimaryHandler(node).addTo(feed.handlers(), health))
             .atOnce(ControlGrpc.getStatusMethod(), status::status)
@@ -87,7 +88,8 @@ public final class NodeControl implements ServerControl {
             .on(ControlGrpc.getApplySchemaMethod(), schema::apply)
             .atOnce(ControlGrpc.getShardsMethod(), shards::show)
             .on(ControlGrpc.getSetShardsMethod(), shards::set)
-            .on(ControlGrpc.getMoveMethod(), shards::move)
+            .on(ControlGrpc.getMoveMethod(), it -> shards.move(it).thenApply(routing::withEffect))
+            .atOnce(ControlGrpc.getLocateRowMethod(), routing::locate)
             .on(ControlGrpc.getDrainMethod(), request -> primary.drain(shards, request))
             .on(ControlGrpc.getRebalanceMethod(), shards::rebalance)
             .on(ControlGrpc.getRemoveMethod(), request -> primary.remove(removal, request))

@@ -76,6 +76,7 @@ final class ShardsHandler {
         .setLag(Math.max(0, status.committed() - applied))
         .setFloor(status.floor().index())
         .setBytes(raft.bytes(status.log()))
+        .setRecentEntries(raft.recentEntries(status.log()))
         .addAllVoters(status.voters().stream().map(NodeId::value).sorted().toList())
         .addAllListeners(status.listeners().stream().map(NodeId::value).sorted().toList())
         .setActive(status.active())

@@ -12,6 +12,7 @@ import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.TableStatus;
 import dev.marmot.raft.LogStatus;
+import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.ReplicaState;
@@ -70,7 +71,7 @@ record StatusHandler(
                     .setOption(option)
                     .setExpiresMillis(end.toEpochMilli()));
     for (LogStatus status : node.raft().status()) {
-      reply.addLogs(log(status, node.applied(status)));
+      reply.addLogs(log(status, node.applied(status), node.raft()));
     }
     reply.addAllMembers(
         MemberStatuses.of(
@@ -125,8 +126,9 @@ record StatusHandler(
         .toList();
   }
 
-  static RaftLogStatus log(LogStatus status, long applied) {
+  static RaftLogStatus log(LogStatus status, long applied, RaftNode raft) {
     return RaftLogStatus.newBuilder()
+        .setRecentEntries(raft.recentEntries(status.log()))
         .setLog(status.log().number())
         .setName(status.log().toString())
         .setLeader(status.leader().map(leader -> leader.value()).orElse(0))
