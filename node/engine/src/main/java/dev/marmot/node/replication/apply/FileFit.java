@@ -117,7 +117,10 @@ final class FileFit implements Fit.Rules {
           ? new Key(row, Optional.of(ordered.keyOnly()), Optional.empty(), ordered)
           : waiting;
     }
-    if (replaces && ordered.tombstone() && target.keepsUpdatedRows(ordered.table())) {
+    // A version in flight may never be ordered, and then only this row could still be logged.
+    if (replaces
+        && (target.isInFlight(tx.row(local))
+            || (ordered.tombstone() && target.keepsUpdatedRows(ordered.table())))) {
       return waiting;
     }
     if (replaces) {
@@ -334,8 +337,7 @@ final class FileFit implements Fit.Rules {
             .map(it -> target.groups(key.row()).orElseThrow().diff(it.values(), local.values()))
             .orElse(Edit.NONE);
     if ((!changed.isPatch() || !changed.former().isEmpty())
-        && !local.sameContent(key.ordered())
-        && !target.isInFlight(tx.row(local))) {
+        && !local.sameContent(key.ordered())) {
       target.logPending(
           new Conflict(
               local.edited(changed, false),

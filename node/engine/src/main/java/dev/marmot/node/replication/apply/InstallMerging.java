@@ -191,6 +191,10 @@ final class InstallMerging {
         reference.of(here).flatMap(reference::parent).ifPresent(visitor);
       }
       RowImage there = install.ordered(key).orElse(key);
+      if (!there.tombstone() && !there.sameContent(here)) {
+        // It may be a row that this file still has under its former key.
+        constraints.collisions(there).forEach(it -> visitor.accept(it.other()));
+      }
       for (Reference reference : constraints.to(key.table())) {
         reference
             .to(there)

@@ -27,6 +27,7 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
             || history
                 .departure(update)
                 .filter(it -> it.kind() == Event.Kind.CHANGED && it.after().tombstone())
+                .filter(it -> history.successor(it).isEmpty()) // it may be back under another key
                 .isPresent());
   }
 
