@@ -60,6 +60,9 @@ final class InstallMerging {
   /** Local rows whose resends were cancelled; they may hold writes that no trigger saw. */
   private final List<RowImage> overridden = new ArrayList<>();
 
+  /** By key hash, the replacements that the file had deferred before. */
+  private final Map<Long, RowImage> untaken = new HashMap<>();
+
   /** By the hash of a followed key, the key that its local row has in the snapshot. */
   private final Map<Long, RowImage> newKeys = new HashMap<>();
 
@@ -106,6 +109,7 @@ final class InstallMerging {
       var unused = shadow.getAsBoolean();
       return;
     }
+    noteUntaken(row);
     Optional<RowImage> seen = target.seenAfter(row, own.maxSeq());
     target.ownApplied(own.maxSeq(), own.newest().seq());
     if (!shadow.getAsBoolean()) {
@@ -127,10 +131,18 @@ final class InstallMerging {
     }
   }
 
+  private void noteUntaken(ReplicaRow row) {
+    if (target.deferrals().contains(row)) {
+      row.hidden()
+          .filter(it -> it.edit().replaces())
+          .ifPresent(it -> untaken.put(it.keyHash(), it.keyOnly().edited(it.edit(), it.over())));
+    }
+  }
+
   /** The file must not take a row under its new key while it keeps it under the former one. */
   private void noteNewKey(ReplicaRow row) {
     Optional<RowImage> deferred =
-        row.hidden()
+        Optional.ofNullable(untaken.get(row.image().keyHash()))
             .filter(it -> !it.edit().newKey().isEmpty())
             .map(it -> tx.under(row.image().keyOnly(), it.edit().newKey()));
     RowImage key = deferred.orElse(row.image());
@@ -150,6 +162,7 @@ final class InstallMerging {
             install.keep(key);
             followed.add(key.keyOnly(), 0);
             next.add(key.keyOnly());
+            noteUntaken(row);
             noteNewKey(row);
           }
         };
@@ -255,10 +268,19 @@ final class InstallMerging {
     if (replacer != null && replacer.sort() != WriterEntry.Sort.OTHER) {
       return ordered.edited(edit, false);
     }
+    RowImage earlier = untaken.get(ordered.keyHash());
+    if (earlier != null && !hasOwnRow(ordered)) {
+      return ordered.edited(edit, earlier.over());
+    }
     // Without a trace in the window, this node's own insert has lost, or the trace is forgotten.
     return ordered.tombstone() && seen.filter(it -> !it.tombstone()).isPresent()
         ? ordered.edited(edit, own.maxSeq() > mine.newestOwnSeq())
         : ordered;
+  }
+
+/** Whether this file's insert under the key has been ordered since. */
+  private boolean hasOwnRow(RowImage key) {
+    return writers.unseenReplacer(key.keyHash(), mine.position(), -1, 0) != null;
   }
 
   private RowImage linked(RowImage ordered) {
