@@ -133,7 +133,7 @@ CHECKS = (
           [Run(CAMPAIGNS, 600)]),
     Check("merging", "counters, foreign keys and Django through partitions",
           harness("merging.main"), [*CLUSTER, *TOOLCHAINS, SQLITE_HEADERS, IP],
-          [Run(CI, 90, "parents site"), Run(CAMPAIGNS, 900),
+          [Run(CI, 90, "parents site"), Run(CAMPAIGNS, 1200),
            Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 3000, "restarts")]),
     Check("routing", "a commit of one row passes the shard that `shards locate` names, or none by default",
           harness("routing"), CLUSTER,

@@ -10,13 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import bulk, counters, memory, parents, passwords, restarts, shop, site
+from . import backlog, bulk, counters, memory, parents, passwords, restarts, shop, site
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
-    "restarts": restarts.restarts}
+    "backlog": backlog.backlog, "restarts": restarts.restarts}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -47,6 +47,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
+  backlog    a node returns with {backlog.SIZES[0]:,} rows, then with {backlog.SIZES[1]:,}; prints both times
   restarts   each node updates its own column of shared rows through restarts, kills, power cuts and
              returns by snapshot, without partitions; no update is lost (needs a C compiler)
 

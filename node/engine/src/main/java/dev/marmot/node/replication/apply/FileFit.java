@@ -336,8 +336,7 @@ final class FileFit implements Fit.Rules {
             .filter(it -> !it.tombstone() && it.shape().equals(local.shape()))
             .map(it -> target.groups(key.row()).orElseThrow().diff(it.values(), local.values()))
             .orElse(Edit.NONE);
-    if ((!changed.isPatch() || !changed.former().isEmpty())
-        && !local.sameContent(key.ordered())) {
+    if ((!changed.isPatch() || !changed.former().isEmpty()) && !local.sameContent(key.ordered())) {
       target.logPending(
           new Conflict(
               local.edited(changed, false),

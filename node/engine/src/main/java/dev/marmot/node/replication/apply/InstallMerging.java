@@ -278,7 +278,7 @@ final class InstallMerging {
         : ordered;
   }
 
-/** Whether this file's insert under the key has been ordered since. */
+  /** Whether this file's insert under the key has been ordered since. */
   private boolean hasOwnRow(RowImage key) {
     return writers.unseenReplacer(key.keyHash(), mine.position(), -1, 0) != null;
   }
