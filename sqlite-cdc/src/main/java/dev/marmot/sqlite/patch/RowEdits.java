@@ -105,10 +105,6 @@ public final class RowEdits {
     return table != null && table.merges(policy) ? table : null;
   }
 
-  private static boolean isInsert(RowImage row) {
-    return row.edit().kind() == Edit.Kind.INSERT || row.edit().kind() == Edit.Kind.UPSERT;
-  }
-
   /** If the row that had the key has left, a row that is there now is an insert. */
   private static RowImage withNewKey(RowImage row, KeyMoves moves) {
     List<SqliteValue> key = moves.newKey(row.keyHash()).orElse(null);
