@@ -69,6 +69,10 @@ public final class CaptureSide implements AutoCloseable {
   private final List<HeldBack.Entry> fits = new ArrayList<>();
   private final Map<String, Long> keysWithNull = new ConcurrentHashMap<>();
   private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
+
+  /** Whether the read found that this file lacks rows of other nodes that its position includes. */
+  private boolean kept;
+
   private volatile long seqFloor;
   private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
   private volatile boolean sendsDocuments;
@@ -282,7 +286,7 @@ public final class CaptureSide implements AutoCloseable {
     memory.seen(tail.newest());
     ownerships.begin();
     boolean withRowids = keys.begin();
-    boolean kept = keptAway.any();
+    kept = keptAway.any();
     List<RowImage> rows = new ArrayList<>(tail.changed().size());
     tooLarge.clear();
     withdrawn.clear();
@@ -314,7 +318,7 @@ public final class CaptureSide implements AutoCloseable {
       if ((cost >= most || (bytes > limits.bytes() && !rows.isEmpty()))
           && PartEnd.mayPrecede(image, changed, rows)) {
         new PartEnd(tracker, keptAway, tail.changed(), maxSeq, kept).addTo(rows, tail.newest());
-        return Optional.of(changes(rows, afterSeq, maxSeq, state, position, false, kept));
+        return Optional.of(changes(rows, afterSeq, maxSeq, state, position, false));
       }
       rows.add(image);
       cost += tail.fits() ? 1 : changed.table().cost();
@@ -326,7 +330,7 @@ public final class CaptureSide implements AutoCloseable {
       }
     }
     CapturedChanges changes =
-        changes(rows, afterSeq, tail.newest(), state, position, tail.complete(), kept);
+        changes(rows, afterSeq, tail.newest(), state, position, tail.complete());
     return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
   }
 
@@ -362,17 +366,13 @@ public final class CaptureSide implements AutoCloseable {
     return new HeldBack.Entry(changed.table().id(), key.canonical(), changed.seq(), bytes);
   }
 
-  /**
-   * @param kept whether this file lacks rows of other nodes that its position includes
-   */
   private CapturedChanges changes(
       List<RowImage> rows,
       long afterSeq,
       long maxSeq,
       ReplicaState state,
       long position,
-      boolean complete,
-      boolean kept)
+      boolean complete)
       throws SQLException {
     long newest = complete ? maxSeq : newestSeq.number(0);
     boolean unfinished = !complete || uncertain.number(0) != 0;
