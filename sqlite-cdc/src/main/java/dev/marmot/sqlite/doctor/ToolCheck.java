@@ -32,7 +32,7 @@ final class ToolCheck {
               "PocketBase",
               Set.of("_collections", "_params", "_superusers"),
               "it caches its collections and settings, so other nodes keep old rules and accept revoked tokens",
-              "install the hook of docs/guides/pocketbase.md on every server"),
+              "install the middleware of docs/guides/pocketbase.md on every server"),
           new Inspector(
               "Rails",
               Set.of("ar_internal_metadata"),

@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 /** {@code marmot migrate}. Confined to the main thread, apart from its renewals. */
 @Command(
     description =
-        "Runs a migration tool while the other nodes keep writing, so that no id is given twice."
+        "Runs a migration tool so that no id is given twice. The other nodes keep writing."
             + " Returns when all nodes have the result. Exits with 1 if the tool fails.",
     mixinStandardHelpOptions = true)
 final class MigrateCommand extends PaneCommand {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code marmot shards}. Confined to the main thread. */
 @Command(
     description =
-        "Shows shard leaders and traffic, finds the shard of a row, or sets the shard count.",
+        "Shows shard leaders and traffic. Also finds the shard of a row, or sets the shard count.",
     mixinStandardHelpOptions = true)
 final class ShardsCommand extends PaneCommand {
   @Option(

@@ -101,7 +101,7 @@ class ReadOnlyCommandsTest {
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
                   + "policy add,policy remove,init,token create,token revoke,"
                   + "app stop,app start,app restart,primary trial,certs rotate,service remove,"
-                  + "service stopped,"
+                  + "service stopped,migrate,"
                   + "primary move,primary keep-unsent,writers,conflicts restore,conflicts dismiss,voting,demo,bench,warm-up")
               .split(",", -1));
 
