@@ -48,7 +48,9 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
     /** An update keeps its row against a concurrent delete. */
     KEEP("TABLE or *"),
     /** As {@link #OVERWRITE}, and the rows that lose are not logged. */
-    DISPOSABLE("TABLE");
+    DISPOSABLE("TABLE"),
+    /** The application deletes the rows with their parents, so a deleted orphan is no loss. */
+    CASCADE("TABLE or *");
 
     private final String syntax;
 

@@ -62,7 +62,11 @@ public final class KeptView {
     RemovalLedger ledger =
         new RemovalLedger(directory.resolveSibling("removed-rows.db"), options.clock().millis());
     RemovalReview removed =
-        new RemovalReview(this::status, () -> file.sides().memory().state(), ledger);
+        new RemovalReview(
+            this::status,
+            () -> file.sides().memory().state(),
+            () -> file.sides().beforeImages().policy(),
+            ledger);
     ConflictRetention created =
         new ConflictRetention(this::status, options, directory, maxBytes, removed);
     var unused = created.logged(); // counting starts here

@@ -65,7 +65,9 @@ public final class PolicyView {
   /** Whether a node of format 5 would ignore a policy with this rule, or read it differently. */
   public boolean needsFormatSix(PolicyRule rule) {
     if (rule.kind() != PolicyRule.Kind.COUNTER) {
-      return rule.kind() == PolicyRule.Kind.KEEP || rule.kind() == PolicyRule.Kind.DISPOSABLE;
+      return rule.kind() == PolicyRule.Kind.KEEP
+          || rule.kind() == PolicyRule.Kind.DISPOSABLE
+          || rule.kind() == PolicyRule.Kind.CASCADE;
     }
     String table = rule.table().orElseThrow();
     DeclaredColumns declared =

@@ -12,6 +12,8 @@ import dev.marmot.sqlite.kept.RemovalLedger;
 import dev.marmot.sqlite.kept.RemovalLedger.Summary;
 import dev.marmot.sqlite.kept.RemovedRow;
 import dev.marmot.sqlite.kept.RemovedRow.State;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.nio.file.Files;
@@ -48,6 +50,7 @@ public final class RemovalReview {
 
   private final Supplier<StatusSide> status;
   private final Supplier<ReplicaState> state;
+  private final Supplier<MergePolicy> policy;
   private final RemovalLedger ledger;
   private long scannedFile;
   private long scannedId;
@@ -55,9 +58,14 @@ public final class RemovalReview {
   private volatile Summary summary = Summary.UNREAD;
   private volatile Optional<String> failure = Optional.empty();
 
-  RemovalReview(Supplier<StatusSide> status, Supplier<ReplicaState> state, RemovalLedger ledger) {
+  RemovalReview(
+      Supplier<StatusSide> status,
+      Supplier<ReplicaState> state,
+      Supplier<MergePolicy> policy,
+      RemovalLedger ledger) {
     this.status = status;
     this.state = state;
+    this.policy = policy;
     this.ledger = ledger;
   }
 
@@ -142,7 +150,7 @@ public final class RemovalReview {
       return State.KEPT;
     }
     Conflict entry = found.get(0).conflict();
-    if (entry.isAbsorbed()) {
+    if (entry.isAbsorbed() || wentWithParent(entry)) {
       return State.REVIEWED;
     }
     RowImage row = entry.losing();
@@ -157,6 +165,12 @@ public final class RemovalReview {
                     && LosingRows.isMissing(in, schema, row)))
         ? State.REMOVED
         : State.KEPT;
+  }
+
+  /** If a conflict has removed the parent, the parent's own entry warns. */
+  private boolean wentWithParent(Conflict entry) {
+    return entry.reason() == Conflict.Reason.ORPHANED
+        && policy.get().says(PolicyRule.Kind.CASCADE, entry.losing().table());
   }
 
   /** Without key blocks, SQLite may have given the rowid of a removed row to a new one. */

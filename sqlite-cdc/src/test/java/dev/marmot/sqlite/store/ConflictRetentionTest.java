@@ -280,6 +280,20 @@ final class ConflictRetentionTest {
   }
 
   @Test
+  void ruleCascade_silencesOrphans_butNoOtherRemoval() throws SQLException {
+    run("DELETE FROM t");
+    try (ApplyTransaction tx = store.begin()) {
+      tx.merging().orElseThrow().changePolicy("1 merge *; cascade T");
+      tx.commit();
+    }
+    log(Reason.ORPHANED, 1);
+    assertThat(removed()).isEmpty();
+    assertThat(table()).containsExactly(1L);
+    log(Reason.DISPLACED, 2);
+    assertThat(removed()).contains("(1 in t)");
+  }
+
+  @Test
   void review_outlastsAnOlderReportOfAnotherNode() throws SQLException {
     run("DELETE FROM t");
     log(Reason.DISPLACED, 1);

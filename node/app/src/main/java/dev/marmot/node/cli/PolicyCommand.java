@@ -52,7 +52,7 @@ final class PolicyCommand extends ReplyCommand {
         arity = "1..*",
         paramLabel = "RULE",
         description =
-            "merge, overwrite, disposable, keep, follow, distinct, report or upsert, and tables; counter or group, and TABLE.COLUMN,... Quote a *.")
+            "merge, overwrite, disposable, keep, cascade, follow, distinct, report or upsert, and tables; counter or group, and TABLE.COLUMN,... Quote a *.")
     private List<String> words = List.of();
 
     @Option(names = "--force", description = "Also add rules that have no effect yet.")
