@@ -2,6 +2,7 @@
 
 # PyPI: each tuple is one virtual environment.
 DJANGO = ("Django==5.2.7",)
+GUNICORN = ("gunicorn==23.0.0", *DJANGO)
 ALEMBIC = ("alembic==1.16.5", "SQLAlchemy==2.0.43")
 WAGTAIL = ("wagtail==7.0.3", *DJANGO)
 # A revision of Airflow 2.9.2 copies dag_run by column position, which fails on a plain file with rows this old.
@@ -43,6 +44,7 @@ ACTIONLINT = "actionlint=1.7.12"
 GITEA = "gitea=1.25.5"
 NTFY = "ntfy=2.21.0"
 HELM = "kubernetes-helm=4.2.0"
+SQLITE = "libsqlite=3.54.1"
 JAVA_25 = "openjdk=25.0.2"
 S3_SERVER = "seaweedfs=4.18"
 

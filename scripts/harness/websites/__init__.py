@@ -1,0 +1,1 @@
+"""Real web applications on three writing nodes behind a load balancer."""
