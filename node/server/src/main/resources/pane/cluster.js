@@ -9,6 +9,11 @@ const { useState } = globalThis.preactHooks;
 /** Whether leadership can be moved to a member. */
 export const canLead = (member) => member.reachable && !member.witness && !member.nonVoting && !member.drained;
 
+function applicationState({ application, applicationUntried, role: own }) {
+  if (applicationUntried) return "has never run here";
+  return own === "STANDBY" && application === "STOPPED" ? "runs only on the primary" : words(application);
+}
+
 function facts(member, told, history, due, files) {
   const known = (field, show) => (told[field] === undefined ? "–" : show(told[field]));
   const newest = (field) => {
@@ -19,7 +24,7 @@ function facts(member, told, history, due, files) {
     : count(member.position) + (due > member.position ? `, ${count(due - member.position)} behind` : "")];
   const uptime = ["uptime", told.uptimeSeconds ? duration(told.uptimeSeconds * 1000) : "–"];
   const served = [
-    ...(told.application ? [["application", (told.applicationUntried ? "has never run here" : words(told.application)) + (told.release ? `, ${told.release}` : "")]] : []),
+    ...(told.application ? [["application", applicationState(told) + (told.release ? `, ${told.release}` : "")]] : []),
     ...(told.proxy ? [["proxy: open / waiting / failed", [told.proxy.connections, told.proxy.held, told.proxy.failed].map(count).join(" / ")]] : []),
   ];
   if (files && !member.witness) return [position, ...served, ...directoryFacts(told), uptime];

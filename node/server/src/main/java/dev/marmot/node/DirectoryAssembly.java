@@ -14,6 +14,7 @@ import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.restore.DirectoryRestore;
+import dev.marmot.node.restore.RestoreParts;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerIdentity;
@@ -66,7 +67,14 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
           directory.start(raft, links::to, application(primaries, availability));
           archive.start();
         });
-    DirectoryData data = new DirectoryData(raft, directory, primaries, availability, archive);
+    DirectoryData data =
+        new DirectoryData(
+            raft,
+            directory,
+            primaries,
+            availability,
+            archive,
+            () -> RestoreParts.keptBytes(config));
     HistoryRecorder history = new HistoryRecorder(config.self());
     MemberHealth health = member.watch(raft, data, history);
     availability.tryRelease(raft, member.latePeers.join(), member.directory);

@@ -170,12 +170,12 @@ final class FileCheck {
       return;
     }
     List<String> node = texts("SELECT value FROM main.__marmot_meta WHERE key='node'");
+    String position = texts("SELECT position FROM main.__marmot_state").get(0);
     facts.put(
         "marmot",
         "node "
             + (node.isEmpty() ? "?" : node.get(0))
-            + " at position "
-            + texts("SELECT position FROM main.__marmot_state").get(0)
+            + (position.equals("-1") ? " before its first entry" : " at position " + position)
             + ", "
             + texts("SELECT count(*) FROM main.__marmot_change_log").get(0)
             + " rows in the change log");

@@ -344,7 +344,7 @@ class DoctorTest {
 
     assertThat(whats(report, Level.WARNING))
         .containsExactly("table t: 2 rows have NULL in the primary key and do not replicate");
-    assertThat(report.facts().get("marmot")).startsWith("node ? at position -1, 2 rows");
+    assertThat(report.facts().get("marmot")).startsWith("node ? before its first entry, 2 rows");
   }
 
   @Test

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot recover}. Confined to the main thread. */
 @Command(
     description =
-        "Recovers from permanent loss of quorum. Turns this node into a single-node cluster that others can join. Data that only the lost nodes had is lost. After init or join it needs no option: it asks, stops the node, starts it again, and prints the command for the other servers.",
+        "Continues on this server after most others are lost for good. Turns this node into a single-node cluster that others can join. Data that only the lost nodes had is lost. After init or join it needs no option: it asks, stops the node, starts it again, and prints the command for the other servers.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class RecoverCommand implements Callable<Integer> {
@@ -93,7 +93,7 @@ final class RecoverCommand implements Callable<Integer> {
     out.println(
         "%s is the only member of cluster %s now. Start it as before; the others join it with"
                 .formatted(findings.self(), founded)
-            + " --join, without their old raft directories.");
+            + " --join, without their old Raft directories.");
     return ExitCode.OK.number();
   }
 
@@ -133,15 +133,16 @@ final class RecoverCommand implements Callable<Integer> {
     text.append(
         "%s of cluster %s; the others were %s%n"
             .formatted(findings.self(), findings.cluster(), others.isEmpty() ? "none" : others));
+    long position = findings.position();
+    String reached = position < 0 ? "before the first entry" : "at position " + position;
     if (Files.isDirectory(data)) {
       text.append(
-          "its files are at position %d of the order log; if it was the primary, its unconfirmed writes are kept%n"
-              .formatted(findings.position()));
+          "its files are %s of the order log; if it was the primary, its unconfirmed writes are kept%n"
+              .formatted(reached));
     } else {
       text.append(
-              "its file is at position %d of the order log; %d changes in it are not replicated"
-                  .formatted(findings.position(), findings.pending()))
-          .append(" yet and will be\n");
+          "its file is %s of the order log; %d changes in it are not replicated yet and will be%n"
+              .formatted(reached, findings.pending()));
     }
     if (!findings.incomplete().isEmpty()) {
       text.append(
@@ -150,11 +151,11 @@ final class RecoverCommand implements Callable<Integer> {
                       .formatted(String.join(", ", findings.incomplete()))))
           .append('\n');
     }
-    long last = findings.logs().get(0).last();
-    text.append(
-        ("UNSURE: its order log extends to %d. It does not know whether the entries after its"
-                + " file's position were committed: they are kept and will be committed.%n")
-            .formatted(last));
+    if (findings.kept() > position) {
+      text.append(
+          "UNSURE: its order log extends to %d. It does not know whether the entries after its file's position were committed: they are kept and will be committed.%n"
+              .formatted(findings.kept()));
+    }
     if (findings.givenUp() > 0) {
       text.append(
           ("GIVEN UP: the order log is truncated after %d. It holds %d later change sets, but"

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot reset}. Confined to the main thread. */
 @Command(
     description =
-        "Recovers a node whose database was replaced while it ran. This includes a"
+        "Repairs one node whose database was replaced while it ran. This includes a"
             + " truncated, overwritten or restored file. The node exits and resets at its next"
             + " start, keeping a copy of the file.",
     mixinStandardHelpOptions = true,

@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
 /** {@code marmot restore}. Confined to the main thread. */
 @Command(
     description =
-        "Restores a backup into the running cluster. Shows what will change and asks, stops a supervised application meanwhile, and keeps the state before. If it is interrupted, repeat it.",
+        "Takes the whole running cluster back to a backup. Shows what will change and asks, stops a supervised application meanwhile, and keeps the state before. If it is interrupted, repeat it.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class RestoreCommand extends ReplyCommand {

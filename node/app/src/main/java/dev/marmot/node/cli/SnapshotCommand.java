@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
 
 /** {@code marmot snapshot}. Confined to the main thread. */
 @Command(
-    description = "Saves, inspects and restores backups.",
+    description = "Saves and checks backups, and unpacks them into new files.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 final class SnapshotCommand implements Runnable {
@@ -251,7 +251,7 @@ final class SnapshotCommand implements Runnable {
   /** {@code marmot snapshot restore}. */
   @Command(
       description =
-          "Creates a database or directory from a backup. The application and a new cluster can start"
+          "Unpacks a backup into a new database file or directory. The application and a new cluster can start"
               + " from it. Needs no running node and overwrites nothing; marmot restore changes a running cluster.",
       mixinStandardHelpOptions = true)
   private static final class Restore implements Callable<Integer> {

@@ -274,7 +274,7 @@ final class StatusTable {
   }
 
   /** Of a position, or of an entry of a raft log. */
-  private static String index(long index) {
+  static String index(long index) {
     return index < 0 ? "-" : Long.toString(index);
   }
 }

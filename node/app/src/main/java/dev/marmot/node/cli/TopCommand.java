@@ -73,7 +73,7 @@ final class TopCommand extends PaneCommand {
           member.getReachable()
               ? told.getState()
               : "DOWN since " + TimeUnit.MILLISECONDS.toSeconds(member.getSilentMillis()) + " s",
-          member.getPosition(),
+          StatusTable.index(member.getPosition()),
           millis(told.getDelayMedianMillis()),
           millis(told.getDelay99Millis()),
           rows == null ? "-" : Math.max(0, told.getAppliedRows() - rows),

@@ -167,7 +167,7 @@ class LossesCampaign {
     Run look = recover(survivor);
     assertThat(look.exitCode()).isZero();
     assertThat(look.text())
-        .contains("the others were n2, n4", "UNSURE", "GONE: whatever only n2, n4 had")
+        .contains("the others were n2, n4", "GONE: whatever only n2, n4 had")
         .contains("Nothing was changed");
     Run recovered = recover(survivor, "--yes");
     System.out.println(recovered.text());

@@ -366,7 +366,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       } finally {
         Files.deleteIfExists(copy.get());
       }
-      log.atInfo().addKeyValue("position", position().orElse(-1)).log("mirror made");
+      long position = position().orElse(-1);
+      log.atInfo().addKeyValue("position", position < 0 ? "none" : position).log("mirror made");
       return true;
     }
   }

@@ -9,11 +9,13 @@ import dev.marmot.node.replication.retention.Removal;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * What a restore needs of its node. Thread-safe.
@@ -39,7 +41,20 @@ public record RestoreParts(
 
   /** Has the backups of the states before restores. */
   Path keptFolder() {
+    return keptFolder(config);
+  }
+
+  private static Path keptFolder(NodeConfig config) {
     return config.raft().directory().resolve("before-restore");
+  }
+
+  /** The size of those backups. */
+  public static long keptBytes(NodeConfig config) {
+    return Stream.ofNullable(keptFolder(config).toFile().listFiles())
+        .flatMap(Stream::of)
+        .filter(file -> file.getName().endsWith(".db"))
+        .mapToLong(File::length)
+        .sum();
   }
 
   /** Waits until this node has all commits of these servers, and returns that position. */

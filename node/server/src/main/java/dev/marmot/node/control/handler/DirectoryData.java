@@ -15,6 +15,7 @@ import dev.marmot.raft.RaftNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** The directory of a node, and the application that runs on it. Thread-safe. */
@@ -27,6 +28,10 @@ public final class DirectoryData implements MemberData {
   final DirectoryArchive archive;
   private final RaftNode raft;
   private final Served served;
+
+  /** The size of the states before restores, which count as set aside. */
+  private final LongSupplier keptBytes;
+
   private volatile long raftBytes;
   private volatile long measureAt;
 
@@ -35,7 +40,9 @@ public final class DirectoryData implements MemberData {
       ReplicatedDirectory directory,
       Primaries primaries,
       Served served,
-      DirectoryArchive archive) {
+      DirectoryArchive archive,
+      LongSupplier keptBytes) {
+    this.keptBytes = keptBytes;
     this.archive = archive;
     this.raft = raft;
     this.directory = directory;
@@ -108,6 +115,9 @@ public final class DirectoryData implements MemberData {
   }
 
   private DirectoryStatus.Builder totals() {
-    return directory.view().totals().toBuilder().setBackupMillis(archive.backupMillis());
+    DirectoryStatus totals = directory.view().totals();
+    return totals.toBuilder()
+        .setSetAsideBytes(totals.getSetAsideBytes() + keptBytes.getAsLong())
+        .setBackupMillis(archive.backupMillis());
   }
 }
