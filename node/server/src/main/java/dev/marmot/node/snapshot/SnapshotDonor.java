@@ -156,7 +156,9 @@ public final class SnapshotDonor implements AutoCloseable {
     }
     if (!making) {
       drop();
-      log.atInfo().addKeyValue("position", position < 0 ? "any" : position).log("making a snapshot");
+      log.atInfo()
+          .addKeyValue("position", position < 0 ? "any" : position)
+          .log("making a snapshot");
       making = true;
       copying = true;
       waiting = false;
