@@ -1,18 +1,27 @@
 package dev.marmot.sqlite.patch;
 
+import static java.util.stream.Collectors.toCollection;
+
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.ForeignKey;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,11 +103,33 @@ public final class LogView {
     return table;
   }
 
-  /** Whether images that were captured at this position may have outdated keys. */
-  boolean hasRenumberedAfter(long position) throws SQLException {
-    return Statements.number(
-            connection, "SELECT 1 FROM main.__marmot_moved WHERE position>" + position)
-        != 0;
+  /**
+   * Accepts an image that was captured at this position, unless a renumbering may have changed its
+   * key or a reference since.
+   */
+  Predicate<RowImage> keptKeysAfter(long position) throws SQLException {
+    Set<String> renumbered = new HashSet<>();
+    try (Query tables =
+        new Query(connection, "SELECT DISTINCT tbl FROM main.__marmot_moved WHERE position>?1")) {
+      tables.bind(1, position).forEach(row -> renumbered.add(row.text(0)));
+    }
+    if (renumbered.isEmpty()) {
+      return row -> true;
+    }
+    Set<String> kept = numbers.keySet().stream().map(Sql::fold).collect(toCollection(HashSet::new));
+    if (!kept.containsAll(renumbered)) {
+      return row -> false; // a renamed table could be any of them
+    }
+    kept.removeAll(renumbered);
+    List<ForeignKey> references = ForeignKey.all(connection);
+    boolean more = true;
+    while (more) {
+      more = false;
+      for (ForeignKey reference : references) {
+        more |= !kept.contains(reference.parent()) && kept.remove(reference.child());
+      }
+    }
+    return row -> kept.contains(Sql.fold(row.table()));
   }
 
   private FileSchema recorded() throws SQLException {

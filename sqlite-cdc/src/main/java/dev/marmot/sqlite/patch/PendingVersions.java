@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -292,7 +293,8 @@ final class PendingVersions {
             .get()
             .forEachSent(
                 applied, upTo, (row, base, maxSeq) -> oldest[0] = Math.min(oldest[0], base));
-    if (complete && !view.hasRenumberedAfter(oldest[0])) {
+    if (complete) {
+      Predicate<RowImage> usable = view.keptKeysAfter(oldest[0]);
       var unused =
           mirror
               .get()
@@ -301,7 +303,9 @@ final class PendingVersions {
                   upTo,
                   (row, base, maxSeq) -> {
                     KeyHistory history = keys.get(row.keyHash());
-                    if (history != null && !history.isDetachedAfter(applied)) {
+                    if (history != null
+                        && usable.test(history.key())
+                        && !history.isDetachedAfter(applied)) {
                       history.inherited(maxSeq, history.table().fitted(row));
                       keys.changed(history);
                       keys.trim();

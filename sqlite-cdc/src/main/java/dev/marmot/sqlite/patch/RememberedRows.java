@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,7 +169,7 @@ public final class RememberedRows {
         });
   }
 
-  /** By key hash, the versions in flight; none if a renumbering may have changed their keys. */
+  /** By key hash, the versions in flight, without those that a renumbering may have changed. */
   public Map<Long, List<Version>> outbox() throws SQLException {
     Map<Long, List<Version>> sent = new HashMap<>();
     long[] oldest = {Long.MAX_VALUE};
@@ -183,7 +184,9 @@ public final class RememberedRows {
                   sent.computeIfAbsent(row.keyHash(), hash -> new ArrayList<>(1))
                       .add(new Version(seq, row));
                 });
-    return view.hasRenumberedAfter(oldest[0]) ? Map.of() : sent;
+    Predicate<RowImage> usable = view.keptKeysAfter(oldest[0]);
+    sent.values().removeIf(all -> !all.stream().map(Version::image).allMatch(usable));
+    return sent;
   }
 
   /** Whether a version of a row that was replaced since may still be on its way after them. */

@@ -383,21 +383,61 @@ final class MirrorKeeperTest {
       Shop.execute(cluster.file(3), "UPDATE user SET n=n+10");
       cluster.order(2);
       cluster.order(3);
-      node.deliver(Integer.MAX_VALUE);
-      assertThat(node.mirror().reaches(node.committed())).isTrue();
-      Path mirror = mirrorOf(node);
-      node.kill();
-      try (Connection asOfFormatFive = DriverManager.getConnection("jdbc:sqlite:" + mirror)) {
-        Shop.execute(asOfFormatFive, "DROP TABLE __marmot__decision");
-      }
-      node.start();
-      node.catchUp();
-      assertThat(why(node)).contains("ahead of its file");
+      Path mirror = restartAheadWithoutDecisions(node);
 
       node.install(Mirror.snapshot(mirror, directory.resolve("own.db")));
       assertThat(node.mirror().lack()).isEmpty();
       assertCounts(cluster, 11);
       assertThat(mirrorOf(node)).isEqualTo(mirror);
+    }
+  }
+
+  private static Path restartAheadWithoutDecisions(MigratingNode node) throws Exception {
+    node.deliver(Integer.MAX_VALUE);
+    assertThat(node.mirror().reaches(node.committed())).isTrue();
+    Path mirror = mirrorOf(node);
+    node.kill();
+    try (Connection asOfFormatFive = DriverManager.getConnection("jdbc:sqlite:" + mirror)) {
+      Shop.execute(asOfFormatFive, "DROP TABLE __marmot__decision");
+    }
+    node.start();
+    node.catchUp();
+    assertThat(why(node)).contains("ahead of its file");
+    return mirror;
+  }
+
+  /** The version in flight is only in the outbox. */
+  @Test
+  void fileThatStandsStill_sendsPatches_althoughAnotherTableWasRenumbered() throws Exception {
+    try (MergingCluster cluster = cluster(1)) {
+      MigratingNode node = cluster.node(1);
+      Shop.execute(cluster.file(1), "CREATE TABLE keyless(name)");
+      cluster.rest();
+      for (int id : List.of(2, 3)) {
+        Shop.execute(cluster.file(id), "INSERT INTO keyless VALUES(%d)".formatted(id));
+        cluster.order(id);
+      }
+      Shop.execute(cluster.file(1), "UPDATE user SET login='first'");
+      cluster.send(1);
+      cluster.logs.stall();
+      node.catchUp();
+      cluster.logs.resume();
+      cluster.order(1);
+      Path mirror = restartAheadWithoutDecisions(node);
+      Shop.execute(cluster.file(2), "UPDATE user SET password='new'");
+      cluster.order(2);
+      Shop.execute(cluster.file(1), "UPDATE user SET login='second'");
+      for (int round = 0; round < 3; round++) {
+        node.catchUp();
+        cluster.order(1);
+      }
+      cluster.node(3).catchUp();
+
+      assertThat(Shop.read(cluster.file(3), "SELECT password, login FROM user"))
+          .containsExactly(List.of("new", "second"));
+      node.install(Mirror.snapshot(mirror, directory.resolve("own.db")));
+      cluster.rest();
+      assertThat(cluster.converged(List.of("user"))).hasSize(1);
     }
   }
 
