@@ -65,10 +65,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       RowImage now = derived.remove(key);
       RowImage unchanged = kept.get(key);
       if (now != null && !now.edit().replaces()) {
-        now =
-            applying.own()
-                ? ineffective(image, now.content())
-                : withReplacement(now.content(), Edit.NONE);
+        now = applying.own() ? ineffective(image, now) : withReplacement(now.content(), Edit.NONE);
       } else if (now == null && unchanged != null) {
         now = applying.own() ? ineffective(image, unchanged) : untaken(unchanged);
       } else if (now == null) {
@@ -171,7 +168,8 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         !sent.tombstone()
             && (kind == Edit.Kind.INSERT || (kind == Edit.Kind.UPSERT && ordered.tombstone()));
     return lost
-        ? ordered.edited(ordered.edit().replaces() ? ordered.edit() : replacing(ordered), true)
+        ? ordered.edited(
+            new Edit(replacing(ordered).kind(), List.of(), ordered.edit().newKey()), true)
         : withReplacement(ordered.content(), Edit.NONE);
   }
 

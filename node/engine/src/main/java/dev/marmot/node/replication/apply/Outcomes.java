@@ -85,6 +85,9 @@ final class Outcomes {
       RowImage now = now(image, ordered(row.resolved()));
       boolean changed = derived.containsKey(image.keyHash());
       if (changed && !isOwnWork(row, now)) {
+        row.change()
+            .ifPresent(
+                it -> derived.computeIfPresent(image.keyHash(), (key, net) -> forOrigin(net, it)));
         continue;
       }
       RowImage net = derived.remove(image.keyHash());
@@ -149,6 +152,14 @@ final class Outcomes {
     return row.tombstone() || row.keyHash() == image.keyHash()
         ? image
         : image.edited(new Edit(kind, List.of(), row.key()), false);
+  }
+
+  /** The row that keeps a key was updated, too. The origin must learn where its own row is. */
+  private RowImage forOrigin(RowImage net, Change lost) {
+    return net.edit().replaces()
+        ? net
+        : net.edited(
+            new Edit(net.edit().kind(), List.of(), linked(net, lost).edit().newKey()), false);
   }
 
   /** The {@link Resolver}'s entries, less those of values that are back since. */
