@@ -2,6 +2,7 @@ package dev.marmot.sqlite.bookkeeping;
 
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.document.HashTable;
@@ -61,9 +62,18 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     Installed installed =
         identities.isPresent() && identities.get().knows(NEVER_SEEN)
             ? hooks.read(connection)
-            : install(connection, hooks, replicating, 0);
+            : install(connection, hooks, replicating, 0, this::keepKnown);
     this.tables = tables(installed);
     this.changeLog = ChangeLog.open(connection, installed.schema());
+  }
+
+  /** At a start, no read snapshot could show that Marmot's own new triggers were no migration. */
+  private void keepKnown(long before, long after) throws SQLException {
+    if (OwnTable.SCHEMA.exists(connection)) {
+      Statements.execute(
+          connection,
+          "UPDATE main.__marmot_schema SET cookie=" + after + " WHERE cookie=" + before);
+    }
   }
 
   private TableSet<T> tables(Installed installed) throws SQLException {
@@ -170,7 +180,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
       return;
     }
     long floor = Math.max(seqFloor, memory.seqFloor());
-    use(install(connection, hooks, true, floor));
+    use(install(connection, hooks, true, floor, (before, after) -> {}));
     if (identities.isEmpty()) {
       HashTable.forgetOthers(connection, tables.schema());
     }
@@ -197,10 +207,11 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
   }
 
   private static Installed install(
-      Connection connection, Hooks hooks, boolean replicating, long seqFloor) throws SQLException {
+      Connection connection, Hooks hooks, boolean replicating, long seqFloor, Hooks.Renewal renewal)
+      throws SQLException {
     while (true) {
       try {
-        Installed installed = hooks.install(connection, replicating, seqFloor);
+        Installed installed = hooks.install(connection, replicating, seqFloor, renewal);
         if (HashTable.isMissing(connection, installed.schema())) {
           HashTable.create(connection);
           installed = hooks.read(connection);

@@ -94,6 +94,20 @@ public final class Hooks {
    */
   public Installed install(Connection connection, boolean replicating, long seqFloor)
       throws SQLException {
+    return install(connection, replicating, seqFloor, (before, after) -> {});
+  }
+
+  /** Notes a new schema version under which all tables are logged as they were before. */
+  @FunctionalInterface
+  public interface Renewal {
+    /** Runs in the installation's transaction. */
+    void note(long versionBefore, long versionAfter) throws SQLException;
+  }
+
+  /** The same, and tells of an installation that has given no table another number. */
+  public Installed install(
+      Connection connection, boolean replicating, long seqFloor, Renewal renewal)
+      throws SQLException {
     Installed seen = read(connection);
     if (current(connection, seen.schema())) {
       return seen; // without taking the write lock
@@ -102,9 +116,14 @@ public final class Hooks {
     run.execute("BEGIN IMMEDIATE");
     boolean done = false;
     try {
+      long version = version(connection);
+      Map<String, Long> numbers = numbers(connection);
       Installed installed =
           run.install(
               seqFloor, replicating ? KeyBlocks.Cause.APPLICATION : KeyBlocks.Cause.FIRST_START);
+      if (installed.changed() && numbers.equals(numbers(connection))) {
+        renewal.note(version, version(connection));
+      }
       if (installed.changed() && !replicating) {
         first.reached();
       }
@@ -116,6 +135,10 @@ public final class Hooks {
         run.rollback();
       }
     }
+  }
+
+  private static long version(Connection connection) throws SQLException {
+    return Statements.number(connection, "PRAGMA main.schema_version");
   }
 
   /** The schema as it is, without installing anything. */
@@ -161,7 +184,7 @@ public final class Hooks {
    * every change of the schema, not for every wake: compare the schema version first.
    */
   public boolean current(Connection connection, DatabaseSchema schema) throws SQLException {
-    if (Statements.number(connection, "PRAGMA main.schema_version") != schema.version()) {
+    if (version(connection) != schema.version()) {
       return false;
     }
     int widest = schema.tables().values().stream().mapToInt(HookSql::keySize).max().orElse(1);

@@ -441,6 +441,25 @@ final class MirrorKeeperTest {
     }
   }
 
+  /** A join and {@code marmot recover} open a file with other options for its keys. */
+  @Test
+  void triggersThatAStartRenews_areNoMigration() throws Exception {
+    try (MergingCluster cluster = cluster(1)) {
+      MigratingNode node = cluster.node(1);
+      Shop.execute(cluster.file(1), "CREATE TABLE empty(name TEXT PRIMARY KEY, note)");
+      cluster.rest();
+      node.kill();
+      FileTrees.delete(node.mirrorDirectory());
+      SqliteReplicaStore.open(directory.resolve("n1.db"), StoreOptions.defaults("n1")).close();
+      node.start();
+      node.catchUp();
+      cluster.order(1);
+
+      assertThat(node.store().schema().warnings()).isEmpty();
+      assertThat(node.mirror().lack()).isEmpty();
+    }
+  }
+
   @Test
   void twoSeeds_theSecondMirrorStopsBeforeTheFirstSeed() throws Exception {
     try (MergingCluster cluster = clusterWithoutMirrors()) {
