@@ -1,7 +1,6 @@
 """Requests through the balancer, with cookies."""
 import http.client
 import json
-from http.cookies import SimpleCookie
 from typing import Any
 
 from .servers import BALANCER
@@ -41,7 +40,8 @@ class Browser:
             connection.close()
         self.server = response.headers.get("Served-By", "")
         for cookie in response.headers.get_all("Set-Cookie", []):
-            self.cookies.update((name, it.value) for name, it in SimpleCookie(cookie).items())
+            name, _, value = cookie.partition(";")[0].partition("=")
+            self.cookies[name] = value.strip('"')
         if response.status >= 500 and response.headers.get("Marmot-Outcome") != "not-sent":
             raise Unknown(f"{response.status} {text[:300]}")
         if response.status >= 300:
