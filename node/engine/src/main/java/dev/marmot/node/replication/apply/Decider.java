@@ -174,7 +174,8 @@ final class Decider {
     Race race = contended ? states.race(image, row) : Race.NONE;
     WriterEntry replacer = race.replacer();
     if (replacer != null && updatedRows.outlastsDelete(written, ordered, replacer)) {
-      race = new Race(true, race.overwrites(), race.writer(), null);
+      boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
+      race = new Race(true, overwrites, race.writer(), null);
       written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
     }
     // Also where no other node has written it: the mirror may have undone the origin's last write.
@@ -186,6 +187,12 @@ final class Decider {
     }
     RowState key = new RowState(race, ordered);
     return resolver.resolve(written, key, states.checks(row, key));
+  }
+
+  /** False if only the origin's own updates have followed a delete of the row. */
+  private boolean isUpdatedByOther(RowImage key) {
+    WriterEntry last = window.lastWriter(key.keyHash(), origin(), applying.changes().file());
+    return last != null && last.sort() != WriterEntry.Sort.DELETED && last.origin() != origin();
   }
 
   /** Without a before-image, only the former values of the counters are known. */

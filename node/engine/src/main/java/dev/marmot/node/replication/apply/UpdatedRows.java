@@ -15,11 +15,14 @@ import java.util.Optional;
  * first. Confined to one change set.
  */
 record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying applying) {
-  /** Whether an update is to have an effect although an application has deleted its row. */
+  /**
+   * Whether an update is to have an effect although an application has deleted its row. Once the
+   * row is back, so does a change of its key or a delete, which {@link #decide} may still undo.
+   */
   boolean outlastsDelete(RowImage update, RowImage ordered, WriterEntry replacer) {
     return replacer.sort() == WriterEntry.Sort.DELETED
         && replacer.origin() != 0
-        && !update.tombstone()
+        && !(update.tombstone() && ordered.tombstone())
         && !update.resent()
         && !(update.edit().isPatch() && update.edit().former().isEmpty())
         && target.keepsUpdatedRows(update.table())
