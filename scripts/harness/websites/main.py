@@ -91,7 +91,8 @@ Needs Linux, root, iproute2 and HAProxy. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help=f"of {', '.join(SCENARIOS)} (all)")
     parser.add_argument("--seconds", type=float, default=15, help="of the partition, and between events (%(default)s)")
     parser.add_argument("--visitors", type=int, default=12, help="at once (%(default)s)")
-    parser.add_argument("--minutes", type=float, default=30, help="cache: how long it runs (%(default)s)")
+    parser.add_argument("--minutes", type=float, default=30,
+                        help="cache: how long it runs; the heap takes 20 minutes to fill (%(default)s)")
     options = parser.parse_intermixed_args()
     names = command.scenarios(parser, options.names, SCENARIOS, options.dir)
     with command.folder(options.dir, "check") as home:
