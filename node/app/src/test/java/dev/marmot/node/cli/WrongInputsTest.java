@@ -82,7 +82,10 @@ class WrongInputsTest {
             2,
             "shard: must be shards or ranges of them.*\\(got first\\)"),
         wrong("move --shard 1 --to 0", 2, "to: must be a whole number from 1 \\(got 0\\)"),
-        wrong("shards get 1", 2, "cannot do `shards get 1`: only .*`shards set N`.* are known"),
+        wrong(
+            "shards get 1",
+            2,
+            "cannot do `shards get 1`: only .*`shards set N` and `shards locate TABLE KEY` are known"),
         wrong("shards set", 2, "cannot do `shards set`"),
         wrong("shards set 0", 2, "shards set: must be a whole number from 1 \\(got 0\\)"),
         wrong("shards set many", 2, "shards set: must be a whole number from 1 \\(got many\\)"),

@@ -379,10 +379,7 @@ final class MirrorKeeperTest {
   void mirrorThatIsAheadWithoutDecisions_isNotFollowed() throws Exception {
     try (MergingCluster cluster = cluster(3)) {
       MigratingNode node = cluster.node(1);
-      Shop.execute(cluster.file(2), "UPDATE user SET n=n+1");
-      Shop.execute(cluster.file(3), "UPDATE user SET n=n+10");
-      cluster.order(2);
-      cluster.order(3);
+      orderElevenIncrements(cluster);
       Path mirror = restartAheadWithoutDecisions(node);
 
       node.install(Mirror.snapshot(mirror, directory.resolve("own.db")));
@@ -392,14 +389,31 @@ final class MirrorKeeperTest {
     }
   }
 
-  private static Path restartAheadWithoutDecisions(MigratingNode node) throws Exception {
+  private static void orderElevenIncrements(MergingCluster cluster) throws SQLException {
+    Shop.execute(cluster.file(2), "UPDATE user SET n=n+1");
+    Shop.execute(cluster.file(3), "UPDATE user SET n=n+10");
+    cluster.order(2);
+    cluster.order(3);
+  }
+
+  /** Returns the mirror, which is then ahead of the file. */
+  private static Path advanceMirror(MigratingNode node) throws Exception {
     node.deliver(Integer.MAX_VALUE);
     assertThat(node.mirror().reaches(node.committed())).isTrue();
-    Path mirror = mirrorOf(node);
-    node.kill();
-    try (Connection asOfFormatFive = DriverManager.getConnection("jdbc:sqlite:" + mirror)) {
-      Shop.execute(asOfFormatFive, "DROP TABLE __marmot__decision");
+    return mirrorOf(node);
+  }
+
+  private static void dropDecisions(Path mirror) throws SQLException {
+    try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + mirror)) {
+      Shop.execute(connection, "DROP TABLE __marmot__decision");
     }
+  }
+
+  /** As format 5 leaves it. */
+  private static Path restartAheadWithoutDecisions(MigratingNode node) throws Exception {
+    Path mirror = advanceMirror(node);
+    node.kill();
+    dropDecisions(mirror);
     node.start();
     node.catchUp();
     assertThat(why(node)).contains("ahead of its file");
@@ -548,15 +562,8 @@ final class MirrorKeeperTest {
   void mirrorThatFailsInTheFilesTransaction_isReplaced() throws Exception {
     try (MergingCluster cluster = cluster(3)) {
       MigratingNode node = cluster.node(1);
-      Shop.execute(cluster.file(2), "UPDATE user SET n=n+1");
-      Shop.execute(cluster.file(3), "UPDATE user SET n=n+10");
-      cluster.order(2);
-      cluster.order(3);
-      node.deliver(Integer.MAX_VALUE);
-      assertThat(node.mirror().reaches(node.committed())).isTrue();
-      try (Connection mirror = DriverManager.getConnection("jdbc:sqlite:" + mirrorOf(node))) {
-        Shop.execute(mirror, "DROP TABLE __marmot__decision");
-      }
+      orderElevenIncrements(cluster);
+      dropDecisions(advanceMirror(node));
 
       assertThatThrownBy(node::catchUp).hasMessageContaining("__marmot__decision");
       assertCounts(cluster, 11);
