@@ -3,7 +3,9 @@ package dev.marmot.sqlite;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -84,6 +86,28 @@ public final class RowPatches {
             .map(column -> new Edit.Former(column, SqliteValue.Null.NULL, false))
             .toList();
     return row.plain().edited(new Edit(Edit.Kind.PATCH, lost), false);
+  }
+
+  /**
+   * A patch that also has the changed columns of another one, as far as its shape has them.
+   *
+   * @param otherWins whose value counts in a column that both have changed
+   */
+  public static RowImage united(RowImage patch, RowImage other, boolean otherWins) {
+    List<SqliteValue> values = new ArrayList<>(patch.values());
+    Map<Integer, Edit.Former> changed = new TreeMap<>();
+    patch.edit().former().forEach(it -> changed.put(it.column(), it));
+    for (Edit.Former its : other.edit().former()) {
+      int column = patch.shape().columns().indexOf(other.shape().columns().get(its.column()));
+      if (column >= 0
+          && (changed.put(column, new Edit.Former(column, its.value(), its.counter())) == null
+              || otherWins)) {
+        values.set(column, other.values().get(its.column()));
+      }
+    }
+    return patch
+        .with(values)
+        .edited(new Edit(patch.edit().kind(), List.copyOf(changed.values())), false);
   }
 
   /** The columns in which two versions of one shape differ. */

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
@@ -196,9 +197,14 @@ public final class ConflictLog implements AutoCloseable {
   }
 
   private boolean hasImage(Conflict conflict, long position) throws SQLException {
+    return images(conflict, position).stream()
+        .anyMatch(it -> it.values().equals(conflict.losing().values()));
+  }
+
+  private List<RowImage> images(Conflict conflict, long position) throws SQLException {
     List<RowImage> images = new ArrayList<>();
     identify(image, conflict, position).forEach(row -> images.add(Images.of(row.bytes(0))));
-    return images.stream().anyMatch(it -> it.values().equals(conflict.losing().values()));
+    return images;
   }
 
   private static Query identify(Query query, Conflict conflict, long position) throws SQLException {
@@ -242,12 +248,23 @@ public final class ConflictLog implements AutoCloseable {
     return images;
   }
 
-  /** Like {@link #add}, but an entry that is there gets the newer image. */
+  /**
+   * Like {@link #add}, but an entry that is there gets the newer image. It keeps the lost columns
+   * that it names.
+   */
   public void replace(RowKey key, Conflict conflict) throws SQLException {
-    Query same = identify(replace, conflict, conflict.position());
-    if (same.bind(5, stored(conflict)).update() == 0) {
+    List<RowImage> earlier = images(conflict, conflict.position());
+    if (earlier.isEmpty()) {
       add(key, conflict);
+      return;
     }
+    RowImage lost = conflict.losing();
+    if (!conflict.lostColumns().isEmpty()) {
+      lost = RowPatches.united(lost, earlier.get(0), false);
+    }
+    identify(replace, conflict, conflict.position())
+        .bind(5, stored(conflict.with(lost, conflict.reason())))
+        .update();
   }
 
   /** Rows of these tables are not logged. */

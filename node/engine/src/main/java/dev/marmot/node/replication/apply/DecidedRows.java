@@ -148,7 +148,7 @@ final class DecidedRows {
     }
   }
 
-  /** Of several change sets at one position, the last has all their lost writes. */
+  /** The change sets at one position share an entry for each row and reason. */
   private void log(Conflict entry) {
     boolean mayBeForgotten = entry.losingOrigin() == 0 && entry.reason() != Reason.ORPHANED;
     if (mayBeForgotten && entry.lostColumns().isEmpty()) {

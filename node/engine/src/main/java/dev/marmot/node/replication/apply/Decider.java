@@ -402,15 +402,19 @@ final class Decider {
   /** The first change of a key wins over a later one, and any change of it over a delete. */
   private Change changeKey(RowImage formerKey, Resolution arrived) {
     Resolution left = locate(formerKey);
+    boolean vacated =
+        Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone()
+            && left.sent().keyHash() == formerKey.keyHash();
     Change change;
     if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
       change = add(left, arrived.sent().content());
-      boolean vacated = Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone();
-      outcomes.add(
-          left, Optional.of(change), vacated && left.sent().keyHash() == formerKey.keyHash());
+      outcomes.add(left, Optional.of(change), vacated);
     } else {
       outcomes.ignored(left);
       change = changeKeyLate(left, arrived);
+      if (vacated && Outcomes.ordered(left).tombstone()) {
+        outcomes.returned(left, change);
+      }
     }
     outcomes.add(arrived, Optional.of(change), true);
     return change;

@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -160,15 +159,7 @@ final class Draft {
     if (first.lostColumns().isEmpty() || second.lostColumns().isEmpty()) {
       return first.lostColumns().isEmpty() ? first : second;
     }
-    List<SqliteValue> values = new ArrayList<>(second.losing().values());
-    Map<Integer, Edit.Former> lost = new TreeMap<>();
-    second.losing().edit().former().forEach(it -> lost.put(it.column(), it));
-    for (Edit.Former column : first.losing().edit().former()) {
-      lost.put(column.column(), column);
-      values.set(column.column(), first.losing().values().get(column.column()));
-    }
-    Edit both = new Edit(Edit.Kind.PATCH, List.copyOf(lost.values()));
-    return first.with(first.losing().with(values).edited(both, false), first.reason());
+    return first.with(RowPatches.united(second.losing(), first.losing(), true), first.reason());
   }
 
   /**

@@ -67,7 +67,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       if (now != null && !now.edit().replaces()) {
         now = applying.own() ? ineffective(image, now) : withReplacement(now.content(), Edit.NONE);
       } else if (now == null && unchanged != null) {
-        now = applying.own() ? ineffective(image, unchanged) : untaken(unchanged);
+        now = applying.own() ? ineffective(image, unchanged) : untaken(image, unchanged);
       } else if (now == null) {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
         ReplicaRow row = applying.own() ? null : tx.row(now);
@@ -125,11 +125,15 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
             && !target().constraints().isRelated(row.image().table()));
   }
 
-  /** The mirror may have put a rejected row aside for the version that it had stored before. */
-  private @Nullable RowImage untaken(RowImage ordered) {
+  /**
+   * The mirror may have put a rejected row aside for the version that it had stored before. Or a
+   * deleted row, which this file still has, is back under the key that its tombstone names.
+   */
+  private @Nullable RowImage untaken(RowImage sent, RowImage ordered) {
     ReplicaRow row = tx.row(ordered);
+    boolean returned = sent.tombstone() && !ordered.edit().newKey().isEmpty();
     return row.held().isPresent() || target().deferrals().contains(row)
-        ? withReplacement(ordered.content(), Edit.NONE)
+        ? withReplacement(ordered.content(), returned ? ordered.edit() : Edit.NONE)
         : null;
   }
 

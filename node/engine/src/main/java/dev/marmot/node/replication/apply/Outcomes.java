@@ -51,6 +51,12 @@ final class Outcomes {
     sent.putIfAbsent(one.sent().keyHash(), new Sent(silent, Optional.empty(), false));
   }
 
+  /** Call after {@link #ignored}: the row that had left this key is back by that change. */
+  void returned(Resolution left, Change change) {
+    sent.computeIfPresent(
+        left.sent().keyHash(), (key, it) -> new Sent(it.resolved(), Optional.of(change), false));
+  }
+
   /** A row of the change set, or one that was redirected to another key after {@link #ignored}. */
   void add(Resolution one, Optional<Change> change, boolean underItsKey) {
     Sent row = new Sent(one, change, one.effect() != Effect.DROPPED);

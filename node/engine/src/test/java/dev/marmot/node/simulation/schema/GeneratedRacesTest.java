@@ -42,12 +42,14 @@ final class GeneratedRacesTest {
           trial.race();
         }
       } catch (RaceTrial.Failure e) {
+        System.out.printf("seed %d failed: %s%n", seed, e.kind);
         failures
             .computeIfAbsent(e.kind, kind -> new ArrayList<>())
             .add("seed " + seed + ": " + e.getMessage());
       }
       FileTrees.delete(place);
     }
+    System.out.printf("%d races from seed %d on%n", races, from);
     StringBuilder report = new StringBuilder();
     failures.forEach(
         (kind, stories) ->
