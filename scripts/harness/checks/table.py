@@ -75,7 +75,7 @@ CHECKS = (
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
           f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
           [Run(CI, 160)]),
-    Check("java25", "the probing of SQLite's locks, which Java 17 cannot do",
+    Check("java25", "the probing of SQLite's locks on the newest Java, which restricts native calls",
           'mvn -B package -pl node/engine -am "-Djvm=$JAVA_25" -Dtest=ReadLocksTest,OpenTransactionsTest',
           [*CLUSTER, Java25()],
           [Run(CI, 30)]),

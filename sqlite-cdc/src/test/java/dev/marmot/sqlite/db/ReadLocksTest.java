@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +32,6 @@ for line in sys.stdin:
 
   @Test
   void look_seesTheTransactionsOfOtherProcesses() throws Exception {
-    boolean sees = Runtime.version().feature() >= 22;
     Path file = directory.resolve("app.db");
     ReadLocks locks = new ReadLocks(file);
     try (Connection own = DriverManager.getConnection("jdbc:sqlite:" + file)) {
@@ -54,14 +52,11 @@ for line in sys.stdin:
         }
 
         assertThat(seen)
-            .isEqualTo(
-                sees
-                    ? List.of(
-                        OpenTransactions.NONE,
-                        OpenTransactions.SOME,
-                        OpenTransactions.SOME,
-                        OpenTransactions.NONE)
-                    : Collections.nCopies(4, OpenTransactions.UNKNOWN));
+            .containsExactly(
+                OpenTransactions.NONE,
+                OpenTransactions.SOME,
+                OpenTransactions.SOME,
+                OpenTransactions.NONE);
       } finally {
         other.destroyForcibly().waitFor();
       }
