@@ -395,6 +395,28 @@ public final class Mirror implements FeedStore, AutoCloseable {
         });
   }
 
+  /** The size of its pages that are not free. */
+  public long usedBytes() {
+    try {
+      return MirrorCompaction.usedBytes(connection);
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the mirror", e);
+    }
+  }
+
+  /**
+   * Shrinks the file to those pages. Open it again afterwards, also after a failure.
+   *
+   * @param scratch a new file on a disk with room for them
+   */
+  public void compact(Path scratch) throws IOException, SQLException {
+    try {
+      MirrorCompaction.run(connection, file, PrivateFiles.create(scratch));
+    } finally {
+      Files.deleteIfExists(scratch);
+    }
+  }
+
   /** Makes a commit durable whose process was killed before its sync. */
   public void sync() throws IOException {
     new WalSync(Path.of(file + "-wal")).sync();

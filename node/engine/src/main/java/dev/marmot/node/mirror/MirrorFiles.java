@@ -25,6 +25,7 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
   private static final String CURRENT = ".db";
   private static final String NEXT = ".next";
   private static final long MAX_RESERVE_BYTES = 1L << 30;
+  private static final long TOLERATED_BYTES = 16 << 20;
 
   /** Below this, the application and the Raft logs need the disk more. */
   static final long LOW_BYTES = 256 << 20;
@@ -78,6 +79,24 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
   }
 
   /**
+   * Whether a mirror is more than twice as large as its database and as its own rows. So the work
+   * is bounded by the pages that were freed, and a purge alone does not cause it.
+   */
+  boolean isWorthCompacting(Path mirror, LongSupplier usedBytes) {
+    long half = (mirror.toFile().length() - TOLERATED_BYTES) / 2;
+    if (half <= database.toFile().length()) {
+      return false;
+    }
+    long used = usedBytes.getAsLong();
+    return half > used && freeBytes.getAsLong() > 3 * used; // for a copy and a write-ahead log
+  }
+
+  /** A new name, which the next start deletes. */
+  Path scratch() throws IOException {
+    return newName(".partial");
+  }
+
+  /**
    * Makes the first mirror of a new cluster's file, in which the application may have written
    * since.
    *
@@ -115,7 +134,7 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
   }
 
   void copyAsNext(Path snapshot) throws IOException {
-    Path partial = Files.copy(snapshot, newName(".partial"));
+    Path partial = Files.copy(snapshot, scratch());
     SqliteSnapshot.makeDurable(partial);
     var unused = move(partial, NEXT);
   }

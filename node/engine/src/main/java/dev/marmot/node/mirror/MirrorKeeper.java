@@ -659,6 +659,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       now.open.mirror().forgetUpTo(durable);
       now.forgotten = Math.min(durable.position(), now.position());
     }
+    now.open.compactIfDue(files);
     // After a large transaction, the file needs this memory for its own page cache.
     now.open.mirror().replica().outlook().releaseMemory();
     SpoolSpan span = now.span;

@@ -8,7 +8,9 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.Seed;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -34,6 +36,7 @@ final class OpenMirror implements AutoCloseable {
   private Mirror mirror;
   private MirrorApplier applier;
   private boolean feeds;
+  private boolean compacts = true;
   private OptionalLong stoppedAt = OptionalLong.empty();
   private @Nullable Proposal proposal;
   private volatile Standing standing;
@@ -142,14 +145,35 @@ final class OpenMirror implements AutoCloseable {
       return applier.step(this::mayPassSeed, fences.andThen(this::passed));
     } catch (PartUnavailableException e) {
       log.atDebug().setCause(e).log("the mirror tries again");
-      mirror.close(); // the transaction that was rolled back has left traces in memory
-      mirror = Mirror.open(file, options);
-      applier = appliers.apply(mirror);
-      mirror.feed(feeds);
+      reopen(); // the transaction that was rolled back has left traces in memory
       return false;
     } finally {
       standing = standingOf(mirror);
     }
+  }
+
+  private void reopen() {
+    mirror.close();
+    mirror = Mirror.open(file, options);
+    applier = appliers.apply(mirror);
+    mirror.feed(feeds);
+  }
+
+  /** A failure leaves the mirror as it was, and is not repeated while it stays open. */
+  void compactIfDue(MirrorFiles files) {
+    if (!compacts || !files.isWorthCompacting(file, mirror::usedBytes)) {
+      return;
+    }
+    try {
+      mirror.compact(files.scratch());
+      log.atInfo().addKeyValue("bytes", mirror.usedBytes()).log("mirror compacted");
+    } catch (IOException | SQLException e) {
+      compacts = false;
+      log.atWarn()
+          .addKeyValue("reason", e.getMessage())
+          .log("cannot compact the mirror; it keeps its free space for later rows");
+    }
+    reopen();
   }
 
   private boolean mayPassSeed(Fence fence, long position) {

@@ -171,6 +171,41 @@ final class MirrorKeeperTest {
   }
 
   @Test
+  void afterAPurgeAndVacuum_theMirrorShrinks_andKeepsItsRowids() throws Exception {
+    try (MergingCluster cluster = cluster(3)) {
+      Shop.execute(cluster.file(1), "CREATE TABLE photo(data); INSERT INTO photo VALUES(1),(2)");
+      cluster.rest();
+      for (int i = 0; i < 10; i++) {
+        Shop.execute(cluster.file(1), "INSERT INTO photo SELECT zeroblob(700000) FROM user");
+        cluster.rest();
+      }
+      Shop.execute(cluster.file(1), "DELETE FROM photo WHERE data IS NOT 2");
+      cluster.rest();
+      MigratingNode node = cluster.node(2);
+      Path mirror = mirrorOf(node);
+      node.mirror().maintain(node.store()::sync);
+      assertThat(Files.size(mirror)).isGreaterThan(20_000_000);
+
+      Shop.execute(cluster.file(2), "VACUUM");
+      cluster.rest();
+      Shop.read(cluster.file(2), "PRAGMA wal_checkpoint(TRUNCATE)");
+      String rowids = "SELECT rowid FROM photo";
+      List<List<String>> before = read(mirror, rowids);
+      node.mirror().maintain(node.store()::sync);
+
+      assertThat(Files.size(mirror)).isLessThan(3_000_000);
+      assertThat(read(mirror, rowids)).isEqualTo(before).doesNotContain(List.of("1"));
+      assertThat(read(mirror, "SELECT cookie FROM __marmot_schema"))
+          .isEqualTo(read(mirror, "PRAGMA schema_version"));
+      Shop.execute(cluster.file(1), "ALTER TABLE photo ADD COLUMN title");
+      cluster.rest();
+      assertMerges(cluster);
+      assertEqualMirrors(cluster);
+      assertThat(mirrorOf(node)).isEqualTo(mirror);
+    }
+  }
+
+  @Test
   void afterASchemaChange_theMirrorIsStillCheckpointed() throws Exception {
     try (MergingCluster cluster = cluster(1)) {
       Shop.execute(cluster.file(1), "ALTER TABLE user ADD COLUMN photo");
