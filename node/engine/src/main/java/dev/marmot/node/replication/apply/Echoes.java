@@ -6,7 +6,6 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.KeyHashMap;
-import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
@@ -92,7 +91,7 @@ final class Echoes {
   private boolean isEcho(Action action, WriterWindow window, int unwritten) {
     return action instanceof Action.Apply apply
         && isOwn(apply.changes())
-        && (!(changesRows(apply.changes(), window) || movesRows(apply.changes(), window, unwritten))
+        && (!(changesRows(apply.changes(), window) || changesPhase(apply.changes(), window) || movesRows(apply.changes(), window, unwritten))
             || !rules.keep(Rule.ECHOES_CHANGE_NOTHING));
   }
 
@@ -133,7 +132,7 @@ final class Echoes {
   private boolean changesRows(ChangeSet changes, WriterWindow window) {
     boolean others = changes.base() <= keptUntil || window.hasUnseen(changes);
     if ((outlook.keepsAside() && changes.hasEdits())
-        || outlook.mirrorPhase().filter(it -> needsMirror(it, changes, window)).isPresent()) {
+        || (outlook.mirrorPhase().isPresent() && DecidedRows.isContended(changes, window))) {
       return true; // the ordered row under one of its keys may not be the one that it sent
     }
     return changes.rows().stream()
@@ -144,10 +143,11 @@ final class Echoes {
                     || (others && outlook.hasUniqueIndexes(row.table())));
   }
 
-  private static boolean needsMirror(MergePhase phase, ChangeSet changes, WriterWindow window) {
-    return DecidedRows.isContended(changes, window)
-        || Phases.switches(phase, changes)
-        || Phases.endsMerging(phase, changes, window);
+  private boolean changesPhase(ChangeSet changes, WriterWindow window) {
+    return outlook
+        .mirrorPhase()
+        .filter(it -> Phases.switches(it, changes) || Phases.endsMerging(it, changes, window))
+        .isPresent();
   }
 
   /**

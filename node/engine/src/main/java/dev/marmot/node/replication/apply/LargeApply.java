@@ -47,6 +47,7 @@ record LargeApply(
       echoes = echoes && echo.test(part);
       Placed placed = new Placed(part, List.of());
       if (echoes) {
+        new Phases(tx, writers).advance(part);
         tx.settleUpTo(part.maxSeq());
         rowRules.echo(part, position, slot, false);
       } else {

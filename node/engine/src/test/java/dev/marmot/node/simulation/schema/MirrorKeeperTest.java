@@ -17,6 +17,7 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.MergePhase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -167,6 +168,20 @@ final class MirrorKeeperTest {
       cluster.rest();
       assertThat(Shop.read(cluster.file(3), merged)).hasSize(2_500);
       assertThat(cluster.entries()).isEmpty();
+    }
+  }
+
+  @Test
+  void largeTransaction_asTheFirstWrite_beginsTheDecidingPhaseOnItsOriginToo() throws Exception {
+    try (MergingCluster cluster = cluster(25_000)) {
+      assertThat(cluster.node(1).store().outlook().mirrorPhase()).contains(MergePhase.NONE);
+
+      Shop.execute(cluster.file(1), "UPDATE user SET login=1");
+      cluster.rest();
+
+      assertThat(cluster.node(1).store().outlook().mirrorPhase())
+          .isEqualTo(cluster.node(2).store().outlook().mirrorPhase())
+          .hasValueSatisfying(phase -> assertThat(phase.isDecided()).isTrue());
     }
   }
 
