@@ -145,10 +145,7 @@ final class MigrateCommand extends PaneCommand {
     Map<String, String> environment = tool.environment();
     Optional.ofNullable(environment.remove(ApplicationCommand.GIVEN_PATH))
         .ifPresent(path -> environment.put("PATH", path));
-    Optional.ofNullable(environment.remove("MARMOT_LC_ALL"))
-        .ifPresent(
-            locale ->
-                environment.compute("LC_ALL", (name, now) -> locale.isEmpty() ? null : locale));
+    ApplicationCommand.restoreLocale(environment);
     try {
       return tool.start().waitFor();
     } catch (IOException e) {

@@ -242,12 +242,17 @@ public final class ApplicationCommand {
         variables.getOrDefault("MARMOT_DATA_DIR", variables.getOrDefault("MARMOT_DB_PATH", "")));
   }
 
-  /** Turns Marmot's environment into the application's. */
-  void prepare(Map<String, String> environment, long term) {
-    String locale = environment.remove("MARMOT_LC_ALL"); // what the launcher replaced
+  /** Gives an environment the locale back that the launcher has replaced. */
+  public static void restoreLocale(Map<String, String> environment) {
+    String locale = environment.remove("MARMOT_LC_ALL");
     if (locale != null) {
       environment.compute("LC_ALL", (name, launchers) -> locale.isEmpty() ? null : locale);
     }
+  }
+
+  /** Turns Marmot's environment into the application's. */
+  void prepare(Map<String, String> environment, long term) {
+    restoreLocale(environment);
     environment
         .keySet()
         .removeIf(
