@@ -28,7 +28,7 @@ final class Warnings {
 
   static final String NO_BEFORE_IMAGES =
       "updates do not merge under --replicate-schema off: they replace whole rows, so concurrent"
-          + " updates and increments are lost; turn it on, or run `marmot policy add overwrite '*'`";
+          + " updates and increments are lost, and foreign keys are not resolved; turn it on, or run `marmot policy add overwrite '*'`";
 
   private Warnings() {}
 

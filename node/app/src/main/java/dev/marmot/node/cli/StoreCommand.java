@@ -44,7 +44,7 @@ abstract class StoreCommand implements Callable<Integer> {
 
   /** {@code marmot snapshot list}. */
   @Command(
-      description = "Lists a store's snapshots and how far each restores.",
+      description = "Lists the stored snapshots and how far each restores.",
       mixinStandardHelpOptions = true)
   static final class ListSnapshots extends StoreCommand {
     @Option(names = "--json", description = "Print one JSON object.")
@@ -97,8 +97,7 @@ abstract class StoreCommand implements Callable<Integer> {
 
   /** {@code marmot snapshot prune}. */
   @Command(
-      description =
-          "Deletes expired data from a snapshot store. Nodes do this after each snapshot.",
+      description = "Deletes expired data from a snapshot store. Nodes do this on their own.",
       mixinStandardHelpOptions = true)
   static final class Prune extends StoreCommand {
     @Option(

@@ -50,7 +50,7 @@ final class FeedSpec {
         spec,
         "snapshot-every",
         "TIME",
-        "Interval between snapshots; default " + FeedOptions.DEFAULT_EVERY.toHours() + "h.");
+        "Interval between stored snapshots; default " + FeedOptions.DEFAULT_EVERY.toHours() + "h.");
     value(
         spec,
         "snapshot-ship-every",
@@ -62,14 +62,14 @@ final class FeedSpec {
         spec,
         "snapshot-check-every",
         "TIME",
-        "Interval between checks of the newest backup, besides the one after each snapshot; default "
+        "Interval between checks of the newest backup, besides the one after each stored snapshot; default "
             + FeedOptions.DEFAULT_EVERY.toHours()
             + "h.");
     value(
         spec,
         "snapshot-keep",
         "Nd/Nw/Nm",
-        "Retention: days of point-in-time recovery, weekly snapshots, monthly snapshots;"
+        "Retention: days of point-in-time recovery, weekly and monthly stored snapshots;"
             + " default "
             + KeepPolicy.DEFAULT
             + ".");
@@ -88,7 +88,7 @@ final class FeedSpec {
 
   private static void former(List<Option> spec) {
     flag(spec, "enable-snapshot", "Same as --restore-from with the URL of --snapshot-store.");
-    flag(spec, "save-snapshot", "Start, save a snapshot to --snapshot-store, and exit.");
+    flag(spec, "save-snapshot", "Start, add a stored snapshot to --snapshot-store, and exit.");
     value(
         spec,
         "nats-url",

@@ -240,7 +240,7 @@ public final class NodeOptions {
         spec,
         "large-transactions",
         "whole|split",
-        "How other nodes apply this node's large transactions: at once, or in parts with short write locks. Default whole; split on a node from before 1.0.");
+        "How other nodes apply this node's large transactions: at once, or in parts with short write locks. Default whole, unless an upgrade has kept split.");
     value(
         spec,
         "max-row-bytes",
@@ -272,7 +272,7 @@ public final class NodeOptions {
         spec,
         "key-blocks",
         "on|all|off",
-        "Give each node its own integer keys; default on. In a cluster from before 1.0, on covers only AUTOINCREMENT tables until a node starts with all.");
+        "Give each node its own integer keys; default on. Use all if an upgraded cluster has them only for AUTOINCREMENT tables.");
     values(spec, "no-key-blocks", "PATTERN,...", "Tables whose keys are left to SQLite." + SHARED);
     value(
         spec,

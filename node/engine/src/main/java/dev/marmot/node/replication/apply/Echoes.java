@@ -91,7 +91,9 @@ final class Echoes {
   private boolean isEcho(Action action, WriterWindow window, int unwritten) {
     return action instanceof Action.Apply apply
         && isOwn(apply.changes())
-        && (!(changesRows(apply.changes(), window) || changesPhase(apply.changes(), window) || movesRows(apply.changes(), window, unwritten))
+        && (!(changesRows(apply.changes(), window)
+                || changesPhase(apply.changes(), window)
+                || movesRows(apply.changes(), window, unwritten))
             || !rules.keep(Rule.ECHOES_CHANGE_NOTHING));
   }
 
