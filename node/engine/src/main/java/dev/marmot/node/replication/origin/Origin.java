@@ -50,6 +50,9 @@ import org.slf4j.LoggerFactory;
 public final class Origin {
   private static final Logger log = LoggerFactory.getLogger(Origin.class);
 
+  /** Constant migrations must not keep a large transaction from ever being sent. */
+  private static final int MOST_RESTARTS = 3;
+
   private final int self;
   private final ChangeSource store;
   private final Supplier<ReplicaState> decided;
@@ -79,6 +82,9 @@ public final class Origin {
   private boolean withholds;
   private boolean continuing;
   private boolean sentSchemaChange;
+
+  /** How often the present large transaction was begun again. */
+  private int restarts;
 
   /** Whether the last look at the file has left nothing to capture. */
   private boolean drained;
@@ -180,13 +186,12 @@ public final class Origin {
       open();
     }
     decide(state);
-    boolean ready = live == epoch;
-    if (ready) {
+    if (live == epoch) {
       counter.settled(epoch);
     } else {
       sayHello(now);
     }
-    if (ready || !rules.keep(Rule.CAPTURE_WHEN_READY)) {
+    if (live == epoch || !rules.keep(Rule.CAPTURE_WHEN_READY)) {
       while (capture(state, now)) {
         chunkSender.send(flight.all(), now);
         if (sentSchemaChange) {
@@ -194,6 +199,7 @@ public final class Origin {
         }
       }
     }
+    boolean ready = live == epoch; // a capture may have opened another one
     chunkSender.send(flight.all(), now);
     recordSender.send(flight.all(), now);
     progress = new Progress(epoch, flight.all().size(), ready);
@@ -269,9 +275,9 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
-    if (flight.awaitsParts() && needsNewEntry(captured.get())) {
-      flight.endParts();
-      return false; // it is captured again behind them
+    if (flight.awaitsParts() && !schemaChanges(captured.get()).isEmpty()) {
+      yieldTo(schemaChanges(captured.get()), now);
+      return false; // it is captured again
     }
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
     withholds = standby && captured.get().hasCommits();
@@ -314,6 +320,7 @@ public final class Origin {
     flight.add(next);
     sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;
+    restarts = taken.complete() ? 0 : restarts;
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = taken.maxSeq();
     newest = taken.newest();
@@ -332,10 +339,31 @@ public final class Origin {
     return options.whole() && (flight.awaitsParts() || !continuing);
   }
 
-  /** An entry's schema changes precede all its rows, so only its first part can bring one. */
-  private boolean needsNewEntry(CapturedChanges captured) {
+  private List<SchemaPart> schemaChanges(CapturedChanges captured) {
     return captured.schema().stream()
-        .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
+        .filter(part -> part.getSearchIndexes().isEmpty() && isUnsent(part))
+        .toList();
+  }
+
+  /**
+   * An entry's schema changes precede all its rows, so only its first part can bring one. Ending
+   * the entry would show a piece of a transaction, unless the change has waited for exactly these
+   * rows, or they are a primary's. No part is ordered yet, so a new epoch takes them back.
+   */
+  private void yieldTo(List<SchemaPart> changes, long now) {
+    boolean tears = !continuing && changes.get(0).getAfterSeq() != capturedSeq;
+    if (tears
+        && restarts < MOST_RESTARTS
+        && !flight.hasFence()
+        && rules.keep(Rule.SCHEMA_RESTARTS_PARTS)) {
+      log.atInfo().log(
+          "sending a large transaction again, with the schema change that followed it");
+      restarts++;
+      open();
+      sayHello(now);
+    } else {
+      flight.endParts();
+    }
   }
 
   private CapturedChanges withoutSent(CapturedChanges captured) {

@@ -92,6 +92,43 @@ final class WholeTransactionsTest {
     migrate(statements, Set.of());
   }
 
+  @Test
+  void schemaChangesBetweenParts_showNoPieceOfTheTransaction() throws Exception {
+    migrateBetweenParts(2, Set.of());
+  }
+
+  @Test
+  void constantSchemaChanges_doNotStarveALargeTransaction() throws Exception {
+    try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of(), true)) {
+      cluster.write(1, "UPDATE t1 SET round=1");
+      for (int i = 0; i < 40; i++) {
+        cluster.exchange();
+        cluster.write(1, "CREATE TABLE batch%d(id INTEGER PRIMARY KEY)".formatted(i));
+      }
+
+      assertThat(cluster.files.get(1).query("SELECT max(round) FROM t1")).containsExactly("1");
+    }
+  }
+
+  private void migrateBetweenParts(int changes, Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(1, 4 * ROWS, leftOut, true)) {
+      cluster.write(1, "UPDATE t1 SET round=1");
+      for (int i = 0; i < 60; i++) {
+        cluster.exchange();
+        if (i < 3 * changes && i % 3 == 0) {
+          cluster.write(1, "ALTER TABLE t1 ADD COLUMN extra" + i);
+        }
+        assertThat(cluster.files.get(1).query("SELECT DISTINCT round FROM t1")).hasSize(1);
+      }
+
+      for (MigratingNode node : cluster.nodes) {
+        assertThat(cluster.files.get(node.id - 1).content()).isEqualTo(cluster.plain.content());
+        assertThat(node.conflicts()).isEmpty();
+        assertThat(node.store().policy().fallbacks()).isZero();
+      }
+    }
+  }
+
   static List<String> migrations() {
     return List.of(
         "UPDATE t1 SET round=1; CREATE INDEX other ON t2(note)",
@@ -112,6 +149,7 @@ final class WholeTransactionsTest {
               switch (rule) {
                 case OVERFLOW_FORGETS_WRITERS -> overflow(Set.of(rule));
                 case SCHEMA_JOINS_ITS_PARTS -> migrate(migrations().get(0), Set.of(rule));
+                case SCHEMA_RESTARTS_PARTS -> migrateBetweenParts(1, Set.of(rule));
                 case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
                 case PREFIX_IS_UNTOUCHED, NO_PREFIX_AFTER_PART -> backlogs(Set.of(rule));
                 default -> schedule(1, Set.of(rule));
@@ -342,6 +380,13 @@ final class WholeTransactionsTest {
         node.deliver(1 + random.nextInt(20));
         node.apply();
       }
+    }
+
+    /** Node 1 sends once, and all nodes apply what is committed. */
+    void exchange() {
+      nodes.get(0).send(now += 1_000);
+      logs.commitAll(random);
+      nodes.forEach(MigratingNode::catchUp);
     }
 
     /** Has a node's writes ordered; nobody applies them. */
