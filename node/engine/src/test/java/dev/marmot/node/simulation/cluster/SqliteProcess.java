@@ -10,6 +10,7 @@ import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.WatchedLogs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.ApplierOptions;
+import dev.marmot.node.replication.apply.MirrorGate.Lack;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.Floors;
@@ -198,16 +199,19 @@ final class SqliteProcess implements AutoCloseable {
   OptionalLong snapshotNeeded() {
     OptionalLong rollback = applier.fencing().snapshotNeeded();
     long needed = Math.max(Math.max(Floors.needed(logs), skips.needed()), rollback.orElse(-1));
-    return needed > position() || rollback.isPresent()
-        ? OptionalLong.of(needed)
+    OptionalLong forMirror = mirror.lack().map(Lack::snapshot).orElse(OptionalLong.empty());
+    return needed > position() || rollback.isPresent() || forMirror.isPresent()
+        ? OptionalLong.of(Math.max(needed, forMirror.orElse(-1)))
         : OptionalLong.empty();
   }
 
   /** Continues a snapshot for another node; empty until this node's pending rows are ordered. */
   Optional<Snapshot> donate() {
     if (donation == null) {
-      if (!store.schema().settled() || !store.schema().pending().isEmpty()) {
-        return Optional.empty(); // the store would refuse
+      if (!store.schema().settled()
+          || !store.schema().pending().isEmpty()
+          || mirror.refusal().isPresent()) {
+        return Optional.empty(); // a node would refuse
       }
       donation =
           Donation.open(
