@@ -412,7 +412,7 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public Optional<List<SqliteValue>> newKey(ReplicaRow row) {
-    return recall(row, rows -> rows.newKey(row.image()));
+    return recall(row, rows -> rows.newKey(row.image(), row.stored().isEmpty()));
   }
 
   @Override

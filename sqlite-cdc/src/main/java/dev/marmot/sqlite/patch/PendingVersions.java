@@ -213,9 +213,12 @@ final class PendingVersions {
   /**
    * The key that pending UPDATEs have given the row that was under a key, even if another row is
    * there now. If that row is deleted, it is the same key where that has another row, else empty.
+   *
+   * @param vacant whether the file has no row under that key
    */
-  List<SqliteValue> newKey(LogView view, KeyHistory left, EarlierRow earlier) throws SQLException {
-    List<SqliteValue> key = nextKey(view, left, earlier);
+  List<SqliteValue> newKey(LogView view, KeyHistory left, boolean vacant, EarlierRow earlier)
+      throws SQLException {
+    List<SqliteValue> key = vacant ? nextKey(view, left, earlier) : List.of();
     long after = hasCaptured ? captured : applied;
     if (!key.isEmpty() || !left.wasLeftAfter(after)) {
       return key;

@@ -227,10 +227,12 @@ public final class RememberedRows {
                 || (!existed && history.insertsAfter(maxSeq)));
   }
 
-  /** The key that a pending UPDATE has given a row which is gone from the file. */
-  public Optional<List<SqliteValue>> newKey(RowImage row) throws SQLException {
+  /** See {@link PendingVersions#newKey}. */
+  public Optional<List<SqliteValue>> newKey(RowImage row, boolean vacant) throws SQLException {
     return ask(
-            row, history -> versions.newKey(view, history, (it, seq) -> versions.at(it, seq, base)))
+            row,
+            history ->
+                versions.newKey(view, history, vacant, (it, seq) -> versions.at(it, seq, base)))
         .filter(key -> !key.isEmpty());
   }
 }

@@ -71,8 +71,12 @@ final class DecidedRows {
     return known && rows.add(row);
   }
 
-  /** Call before the change set enters the writer window. */
-  void decide(ProtocolRules rules, Resends resends) {
+  /**
+   * Call before the change set enters the writer window.
+   *
+   * @param slot its place in its entry, which can hold the change sets of several nodes
+   */
+  void decide(ProtocolRules rules, Resends resends, int slot) {
     ChangeSet changes = applying.changes();
     if (!mirrored || changes.rows().isEmpty()) {
       return;
@@ -80,9 +84,9 @@ final class DecidedRows {
     boolean former = !target().phase().isDecided();
     boolean contended = isContended(changes, window);
     if (former) {
-      take(changes.id().number(), () -> new FormerRules(tx, window, rules, applying).decide(rows));
+      take(slot, () -> new FormerRules(tx, window, rules, applying).decide(rows));
     } else if (contended || target().isCopy()) {
-      take(changes.id().number(), () -> decide(rules, contended));
+      take(slot, () -> decide(rules, contended));
     }
     if (!target().isCopy() && !applying.own()) {
       meetUnseenWrites(new RowStates(tx, window, rules, applying), resends);

@@ -155,7 +155,7 @@ public final class MirrorApplier {
     batch.finish();
   }
 
-  /** The change sets of an entry are of one origin. */
+  /** An origin proposes entries with only its own change sets. */
   private static Optional<ChangeSet> newest(Plan.Entry entry) {
     return entry.actions().stream()
         .flatMap(

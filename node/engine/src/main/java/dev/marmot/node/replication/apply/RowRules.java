@@ -190,7 +190,7 @@ public final class RowRules {
       tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
     }
     whole.removeOrphans();
-    decided.decide(rules, resends);
+    decided.decide(rules, resends, slot);
     addWriters(changes, decided.effective(whole.effective()), position, slot);
     decided.writers(slot).forEach(this::addWriter);
     whole.write();

@@ -161,6 +161,7 @@ final class MergeScriptsTest {
       case "switch" -> formatFive = false;
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
+      case "pack" -> cluster.orderPacked();
       case "resume" -> cluster.logs.resume();
       case "identities" -> checkIdentities(cluster);
       case "all" -> {

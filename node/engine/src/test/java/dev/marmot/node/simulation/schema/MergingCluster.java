@@ -98,6 +98,14 @@ final class MergingCluster implements AutoCloseable {
     }
   }
 
+  /** The same for all nodes, whose change sets share entries. */
+  void orderPacked() {
+    for (int i = 0; i < 4; i++) {
+      nodes.forEach(node -> send(node.id));
+      logs.commitPacked(random);
+    }
+  }
+
   /** Commits a term in which only this node writes. Nobody applies it yet. */
   void makePrimary(int id) {
     node(id).propose(EntryBuilder.term(node(id).applier().state().writers(), id, false));

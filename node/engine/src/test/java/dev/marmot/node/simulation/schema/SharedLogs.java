@@ -59,6 +59,18 @@ final class SharedLogs {
     return true;
   }
 
+  /** Commits all proposals, those for the order log as one entry. */
+  void commitPacked(RandomGenerator random) {
+    List<Proposal> packed = proposals.stream().filter(it -> it.log().equals(LogId.ORDER)).toList();
+    proposals.removeAll(packed);
+    commitAll(random);
+    if (!packed.isEmpty()) {
+      List<ByteString> order = logs.get(LogId.ORDER.number());
+      order.add(ByteString.copyFrom(packed.stream().map(Proposal::entry).toList()));
+      packed.forEach(it -> it.answer().complete(new LogPosition(TERM, order.size() - 1L)));
+    }
+  }
+
   /** Later proposals overtake the present ones, until {@link #resume}. */
   void stall() {
     stalled.addAll(proposals);
