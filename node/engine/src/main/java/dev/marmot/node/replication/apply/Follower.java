@@ -171,10 +171,13 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     boolean lost =
         !sent.tombstone()
             && (kind == Edit.Kind.INSERT || (kind == Edit.Kind.UPSERT && ordered.tombstone()));
-    return lost
-        ? ordered.edited(
-            new Edit(replacing(ordered).kind(), List.of(), ordered.edit().newKey()), true)
-        : withReplacement(ordered.content(), Edit.NONE);
+    if (lost) {
+      return ordered.edited(
+          new Edit(replacing(ordered).kind(), List.of(), ordered.edit().newKey()), true);
+    }
+    // The row returns to a key that the application may have given to another one since.
+    boolean returns = sent.tombstone() && !sent.edit().newKey().isEmpty() && !ordered.tombstone();
+    return withReplacement(ordered.content(), returns ? Edit.INSERT : Edit.NONE);
   }
 
   /**
