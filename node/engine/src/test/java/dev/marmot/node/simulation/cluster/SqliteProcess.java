@@ -29,6 +29,7 @@ import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.Reading;
+import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
@@ -213,10 +214,17 @@ final class SqliteProcess implements AutoCloseable {
           || mirror.refusal().isPresent()) {
         return Optional.empty(); // a node would refuse
       }
-      donation =
-          Donation.open(
-              new Donation.Donor(id, position(), logs, store, chunks, MAX_ROWS, rules),
-              Donation.Purpose.ANOTHER_NODE);
+      try {
+        donation =
+            Donation.open(
+                new Donation.Donor(id, position(), logs, store, chunks, MAX_ROWS, rules),
+                Donation.Purpose.ANOTHER_NODE);
+      } catch (SqliteReplicationException e) {
+        if (!String.valueOf(e.getMessage()).contains("no mirror has its history")) {
+          throw e;
+        }
+        return Optional.empty(); // its mirror is in a later phase than its file
+      }
     }
     try {
       if (!donation.step()) {
