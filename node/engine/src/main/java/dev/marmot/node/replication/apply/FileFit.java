@@ -318,9 +318,9 @@ final class FileFit implements Fit.Rules {
     }
     Optional<RowImage> seen = taken ? Optional.of(key.rebased()) : key.seen();
     target.deferrals().shadow(taken ? tx.row(key.ordered().content()) : row, seen);
-    // A pending write can hide a reference, which the mirror must not take for one that was seen.
+    // A pending write can hide a row or a reference, which the mirror must not count as seen.
     boolean hides =
-        constraints.isRelated(row.image().table())
+        (!taken || constraints.isRelated(row.image().table()))
             && seen.filter(it -> Change.same(it, row.image())).isEmpty();
     if (hides || (!taken && (replaces || key.change().isPresent()))) {
       target.deferrals().add(row, position);
