@@ -203,7 +203,14 @@ class MixedRun:
         node = self.cluster.nodes[primary - 1] if primary else self.faults.some(1)[0]
         mode = "all" if primary else "primary"
         self.tell("primary", node.number)
-        node.tell("writers", mode)
+        try:
+            node.tell("writers", mode)
+        except RuntimeError as failure:
+            # The command waits for seconds only. A node with a large backlog applies the term later.
+            if "a node has not applied the new term" not in str(failure):
+                raise
+            self.counts["switches that the command could not confirm"] += 1
+            self.cluster.await_barriers(limit=LIMIT)
         self.counts["workload: MODE_SWITCHES"] += 1
 
     def last_anomalies(self) -> list[Anomaly]:
