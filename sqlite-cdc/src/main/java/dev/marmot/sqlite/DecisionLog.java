@@ -8,7 +8,11 @@ import java.util.function.ObjLongConsumer;
  * (docs/internals/merging.md#the-history). Belongs to one apply transaction.
  */
 public interface DecisionLog {
-  /** In a mirror, keeps the decision about a change set until the file has passed it. */
+  /**
+   * In a mirror, keeps the decision about a change set until the file has passed it.
+   *
+   * @param number tells the decisions at one position apart
+   */
   void keep(long position, long number, Decision decision);
 
   /** In the application's file, reads that decision from its mirror. */
