@@ -409,9 +409,11 @@ public final class Mirror implements FeedStore, AutoCloseable {
    *
    * @param scratch a new file on a disk with room for them
    */
-  public void compact(Path scratch) throws IOException, SQLException {
+  public void compact(Path scratch) throws IOException {
     try {
       MirrorCompaction.run(connection, file, PrivateFiles.create(scratch));
+    } catch (SQLException e) {
+      throw new IOException(e.getMessage(), e);
     } finally {
       Files.deleteIfExists(scratch);
     }

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -167,7 +166,7 @@ final class OpenMirror implements AutoCloseable {
     try {
       mirror.compact(files.scratch());
       log.atInfo().addKeyValue("bytes", mirror.usedBytes()).log("mirror compacted");
-    } catch (IOException | SQLException e) {
+    } catch (IOException e) {
       compacts = false;
       log.atWarn()
           .addKeyValue("reason", e.getMessage())
