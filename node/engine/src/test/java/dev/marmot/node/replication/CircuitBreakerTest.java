@@ -346,6 +346,7 @@ final class CircuitBreakerTest {
     Removals rejected = one.stopped();
     two.file.run("UPDATE t SET v=v||' kept' WHERE id>2000");
     assertThat(two.retry()).isEmpty();
+    two.flush(); // the manual's procedure waits here, too
     assertThat(one.accept(rejected)).isEmpty();
     assertEqualWith(2 * (LIMIT + 1));
     assertThat(two.file.query(INDEXES)).isEqualTo("t_v");
