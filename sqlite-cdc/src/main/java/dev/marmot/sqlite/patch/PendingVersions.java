@@ -213,18 +213,18 @@ final class PendingVersions {
   /**
    * The key that pending UPDATEs have given the row that was under a key, even if another row is
    * there now. If that row is deleted, it is the same key where that has another row, else empty.
+   * UPDATEs in flight count too, because a restart may have to capture them again.
    *
    * @param vacant whether the file has no row under that key
    */
   List<SqliteValue> newKey(LogView view, KeyHistory left, boolean vacant, EarlierRow earlier)
       throws SQLException {
     List<SqliteValue> key = vacant ? nextKey(view, left, earlier) : List.of();
-    long after = hasCaptured ? captured : applied;
-    if (!key.isEmpty() || !left.wasLeftAfter(after)) {
+    if (!key.isEmpty() || !left.wasLeftAfter(applied)) {
       return key;
     }
-    if (moves == null || !moves.beginsAfter(after)) {
-      moves = new KeyMoves(this, after);
+    if (moves == null || !moves.beginsAfter(applied)) {
+      moves = new KeyMoves(this, applied);
     }
     key = moves.read(view, earlier).newKey(left.keyHash()).orElse(List.of());
     return key.isEmpty() && moves.isReused(left.keyHash()) ? left.key().key() : key;
