@@ -26,5 +26,9 @@ public enum MergeRule {
   /** Concurrent changes of a counter would together violate its CHECK. */
   SUMS_ARE_CHECKED,
   /** A commit just before a schema change takes the write lock would have no before-image. */
-  SCAN_UNDER_LOCK
+  SCAN_UNDER_LOCK,
+  /** After a restart, a mirror that lagged could lose the entries up to its file's position. */
+  MIRROR_IS_REPLAYED,
+  /** The same when a running node skips a part of its logs. */
+  MIRROR_BEFORE_SKIP
 }

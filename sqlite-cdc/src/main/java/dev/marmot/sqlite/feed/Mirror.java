@@ -23,6 +23,7 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.ddl.state.SpareIndexes;
 import dev.marmot.sqlite.patch.Decisions;
 import dev.marmot.sqlite.patch.EstimatedKeys;
 import dev.marmot.sqlite.patch.FormerRows;
@@ -45,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A second copy of the rows, which has exactly what the order log says, with the spool of what
- * changed in it (docs/internals/merging.md#the-mirror). Each commit is durable. Confined to one
- * thread; others use a {@link MirrorReader}.
+ * changed in it (docs/internals/merging.md#the-mirror). Confined to one thread; others use a {@link
+ * MirrorReader}.
  */
 public final class Mirror implements FeedStore, AutoCloseable {
   private static final long WAL_BYTES = 16 << 20;
@@ -60,6 +61,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
   private final Spool spool;
   private final FormerRows former;
   private final long decidesAfter;
+  private final boolean omitsIndexes;
 
   private final Path file;
   private final StoreOptions options;
@@ -70,6 +72,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
   private boolean estimates;
   private boolean feeding;
   private boolean keepsFormerRows;
+  private boolean syncsEachCommit;
 
   private Mirror(Path file, Connection connection, StoreOptions options) throws SQLException {
     Statements.execute(connection, "PRAGMA main.journal_mode=WAL");
@@ -83,6 +86,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     RowEvents.create(connection);
     Seed.create(connection);
     this.seed = Seed.load(connection);
+    this.omitsIndexes = SpareIndexes.areOmitted(connection);
     this.connection = connection;
     this.spool = new Spool(connection, options.clock());
     if (FormatFiveSpool.isIn(connection)) {
@@ -95,7 +99,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     this.former = new FormerRows(connection);
     former.forEachUnknown(copy.store().unknown()::add);
     this.cutter = new PieceCutter(-1, 0, 0, this::spool);
-    Statements.execute(connection, "PRAGMA main.synchronous=FULL");
+    syncEachCommit(true);
     keepFormerRows(true);
   }
 
@@ -255,13 +259,26 @@ public final class Mirror implements FeedStore, AutoCloseable {
         });
   }
 
-  /** Makes a snapshot of a mirror that another thread is writing. */
+  /** See {@link SpareIndexes}. */
+  public boolean omitsIndexes() {
+    return omitsIndexes;
+  }
+
+  /** Open it again afterwards, also after a failure. */
+  public void omitIndexes() {
+    change("drop the mirror's spare indexes", () -> SpareIndexes.omit(connection));
+  }
+
+  /** Makes a snapshot, with all indexes, of a mirror that another thread is writing. */
   public static SqliteSnapshot snapshot(Path mirror, Path target) throws IOException {
     Files.deleteIfExists(target);
     PageCopy.copy(mirror, PrivateFiles.create(target));
     try (Connection copy = OrderedCopy.connect(target)) {
       var unused =
           DatabaseFile.text(copy, "PRAGMA main.journal_mode=DELETE"); // it is read without locks
+      Statements.execute(copy, "BEGIN");
+      SpareIndexes.restore(copy);
+      Statements.execute(copy, "COMMIT");
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("make a snapshot of the mirror " + mirror, e);
     }
@@ -410,6 +427,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
    * @param scratch a new file on a disk with room for them
    */
   public void compact(Path scratch) throws IOException {
+    syncEachCommit(true);
     try {
       MirrorCompaction.run(connection, file, PrivateFiles.create(scratch));
     } catch (SQLException e) {
@@ -419,12 +437,25 @@ public final class Mirror implements FeedStore, AutoCloseable {
     }
   }
 
-  /** Makes a commit durable whose process was killed before its sync. */
+  /** Whether the next entries are durable at once. Its other changes always are. */
+  public void syncEachCommit(boolean wanted) {
+    if (wanted != syncsEachCommit) {
+      try {
+        Statements.execute(connection, "PRAGMA main.synchronous=" + (wanted ? "FULL" : "NORMAL"));
+      } catch (SQLException e) {
+        throw SqliteReplicationException.cannot("write the mirror", e);
+      }
+      syncsEachCommit = wanted;
+    }
+  }
+
+  /** Makes all commits durable, also those of a process that was killed. */
   public void sync() throws IOException {
     new WalSync(Path.of(file + "-wal")).sync();
   }
 
   private <T> T transact(String what, Waiting.Action<T> action) {
+    syncEachCommit(true);
     try {
       return Waiting.immediately(connection, what, action);
     } catch (SQLException e) {

@@ -12,8 +12,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongFunction;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MirrorLink {
   private final StoreOptions options;
-  private final LongPredicate awaited;
-  private final LongFunction<@Nullable RowImage> logged;
+  private final Keeper keeper;
   private final AtomicReference<@Nullable Exception> damage = new AtomicReference<>();
 
   /** Guards the outbox, whose syncs must not delay readers of the mirror. */
@@ -35,20 +32,36 @@ public final class MirrorLink {
   private @Nullable MirrorRows rows;
   private volatile long durableSeq;
 
-  /** For a store without a mirror. */
-  public MirrorLink(StoreOptions options) {
-    this(options, position -> false, key -> null);
+  /** What supplies the mirror. Thread-safe. */
+  public interface Keeper {
+    /** Whether a capture at this position has to wait for a mirror. Must not block. */
+    default boolean isAwaitedAt(long position) {
+      return false;
+    }
+
+    /**
+     * Brings a mirror that lags to a position of the file, or throws. Needs none of the store's
+     * locks.
+     */
+    default void catchUp(long position) {}
+
+    /** Catches up now if that would take long. Call without holding a lock of the store. */
+    default void shortenLag() {}
+
+    /** The ordered row under a key, as far as it is known without a mirror. */
+    default @Nullable RowImage logged(long keyHash) {
+      return null;
+    }
   }
 
-  /**
-   * @param awaited whether a mirror is about to reach a position; must not block
-   * @param logged the ordered row under a key, as far as it is known without a mirror
-   */
-  public MirrorLink(
-      StoreOptions options, LongPredicate awaited, LongFunction<@Nullable RowImage> logged) {
-    this.logged = logged;
+  /** For a store without a mirror. */
+  public MirrorLink(StoreOptions options) {
+    this(options, new Keeper() {});
+  }
+
+  public MirrorLink(StoreOptions options, Keeper keeper) {
     this.options = options;
-    this.awaited = awaited;
+    this.keeper = keeper;
   }
 
   /** The mirror is this file from now on. Call {@link #detach} before the next one. */
@@ -101,20 +114,28 @@ public final class MirrorLink {
   }
 
   boolean isAwaitedAt(long position) {
-    return awaited.test(position);
+    return keeper.isAwaitedAt(position);
+  }
+
+  /** See {@link Keeper#shortenLag}. */
+  public void shortenLag() {
+    keeper.shortenLag();
   }
 
   /** See {@link MirrorRows#beforeImage}. The read transaction lasts until {@link #release}. */
-  synchronized @Nullable RowImage find(long table, RowImage key, long position) {
-    MirrorRows reader = rows;
-    return reader == null
-        ? withoutMirror(key)
-        : unlessDamaged(() -> reader.beforeImage(table, key, position));
+  @Nullable RowImage find(long table, RowImage key, long position) {
+    keeper.catchUp(position);
+    synchronized (this) {
+      MirrorRows reader = rows;
+      return reader == null
+          ? withoutMirror(key)
+          : unlessDamaged(() -> reader.beforeImage(table, key, position));
+    }
   }
 
   /** The ordered row at the file's position, as far as the order log tells it; else null. */
   public @Nullable RowImage withoutMirror(RowImage key) {
-    return logged.apply(key.keyHash());
+    return keeper.logged(key.keyHash());
   }
 
   /** See {@link MirrorRows#find}, for a {@link #reader}. */
@@ -136,7 +157,12 @@ public final class MirrorLink {
   }
 
   /** The read transaction lasts until {@link #release}. A failure counts as {@link #damage}. */
-  public synchronized Decision decision(long position, long number) throws SQLException {
+  public Decision decision(long position, long number) throws SQLException {
+    keeper.catchUp(position);
+    return storedDecision(position, number);
+  }
+
+  private synchronized Decision storedDecision(long position, long number) throws SQLException {
     try {
       if (rows == null || damage.get() != null || !rows.covers(position)) {
         throw new SQLException("the mirror lacks position " + position, damage.get());
@@ -159,7 +185,12 @@ public final class MirrorLink {
   }
 
   /** A read transaction for long work, which the caller closes; null without that position. */
-  public synchronized @Nullable MirrorRows reader(long position) throws SQLException {
+  public @Nullable MirrorRows reader(long position) throws SQLException {
+    keeper.catchUp(position);
+    return openReader(position);
+  }
+
+  private synchronized @Nullable MirrorRows openReader(long position) throws SQLException {
     MirrorRows reader = null;
     try {
       reader = file == null || damage.get() != null ? null : MirrorRows.open(file, options);

@@ -85,8 +85,11 @@ public final class MirrorRows implements AutoCloseable {
     }
   }
 
-  /** Whether a position can be read. The first call begins a read transaction. */
+  /** Whether a position can be read. Begins a read transaction, unless the open one has it. */
   public boolean covers(long position) throws SQLException {
+    if (position > newest) {
+      release();
+    }
     if (!reading) {
       begin.update();
       reading = true;

@@ -165,6 +165,7 @@ record StoreSides(
 
   /** Remembers what leaves the node, so that a restore cannot take it back unnoticed. */
   Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits) throws SQLException {
+    beforeImages.mirror().shortenLag();
     Optional<CapturedChanges> captured = capture.capture(afterSeq, limits, memory.state());
     captured.ifPresent(changes -> memory.captured(changes.newest()));
     if (captured.isPresent() && beforeImages.isActive()) {

@@ -8,10 +8,13 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
+import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.MergePhase;
+import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.feed.Mirror;
@@ -33,7 +36,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +47,9 @@ import org.slf4j.LoggerFactory;
  * tables merge, the file <em>needs</em> it; otherwise only the feed and rollbacks read it, and its
  * failure never stops replication. Thread-safe.
  *
- * <p>Invariant: while the file needs a mirror, it commits no row that the mirror has not durably
- * applied, and that mirror has no unknown row. Without a usable mirror there is a {@link Lack}.
+ * <p>Invariant: while the file needs a mirror, the mirror's durable state and this node's own logs
+ * reach the file's position, and that mirror has no unknown row. Without a usable mirror there is a
+ * {@link Lack}.
  */
 public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MirrorKeeper.class);
@@ -54,6 +57,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   /** For a mirror that the file does not need, the Raft logs keep entries no longer than this. */
   private static final Duration MAX_LAG = Duration.ofHours(1);
+
+  /** A mirror that lacks no more rows may catch up under the application's write lock. */
+  private static final int SHORT_LAG_ROWS = 500;
+
+  /** The file waits for a mirror that lacks more rows. */
+  private static final int MAX_LAG_ROWS = 50_000;
 
   private static final String SEEDED =
       "its mirror was seeded, and the order log has yet to accept it";
@@ -69,11 +78,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private final ChunkIndex chunks;
   private final MirrorFiles files;
   private final MirrorUses uses;
-  private final Function<Mirror, MirrorApplier> appliers;
+  private final ProtocolRules rules;
   private final MirrorLink link;
   private final LoggedBeforeImages logged;
   private final RetryPause pause;
   private final MirrorView view = new MirrorView();
+  private final FileLead lead = new FileLead();
 
   /** Fair, so that the applier gets its turn between two steps of the mirror's thread. */
   private final ReentrantLock lock = new ReentrantLock(true);
@@ -132,12 +142,10 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     this.chunks = chunks;
     this.files = files;
     this.uses = uses;
-    this.appliers = mirror -> new MirrorApplier(logs, chunks, mirror, rules);
+    this.rules = rules;
     this.pause = new RetryPause(store.options().steadyClock());
     this.logged = new LoggedBeforeImages(logs, chunks, rules, store::state);
-    this.link =
-        new MirrorLink(
-            store.options(), this::isAwaitedAt, key -> isLost() ? logged.find(key) : null);
+    this.link = new MirrorLink(store.options(), new ForStore());
     if (store.options().schema().isPresent()) {
       store.policy().use(link);
       attempt(this::reopen);
@@ -162,9 +170,85 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     return fileIsInexact && isNeeded();
   }
 
-  private boolean isAwaitedAt(long position) {
-    Lack why = lack;
-    return why == null ? !hasReached(position) : why.equals(COMING);
+  /** These take no lock of the keeper, whose holder may be waiting for the store. */
+  private final class ForStore implements MirrorLink.Keeper {
+    @Override
+    public boolean isAwaitedAt(long position) {
+      Lack why = lack;
+      return why == null
+          ? !hasReached(position) && position > lead.position()
+          : why.equals(COMING) || (!why.lost() && position().orElse(position) < position);
+    }
+
+    @Override
+    public void catchUp(long position) {
+      Following now = following;
+      if (now == null || now.position() >= position || position > lead.position()) {
+        return;
+      }
+      boolean reached;
+      try {
+        reached = now.open.reach(position, step(now, lead.position(), true));
+      } catch (RuntimeException e) {
+        throw new MirrorBehindException(position, e); // the keeper meets a lasting failure itself
+      }
+      if (!reached) {
+        throw new MirrorBehindException(position, null);
+      }
+    }
+
+    @Override
+    public void shortenLag() {
+      if (lagRows() > SHORT_LAG_ROWS) {
+        catchUp(filePosition());
+      }
+    }
+
+    @Override
+    public @Nullable RowImage logged(long keyHash) {
+      return isLost() ? logged.find(keyHash) : null;
+    }
+  }
+
+  private long lagRows() {
+    return lead.rowsAfter(position().orElse(Long.MAX_VALUE));
+  }
+
+  /** Whether {@link #maintain} should not wait for its next turn. */
+  public boolean lagsFar() {
+    return lagRows() > MAX_LAG_ROWS / 2 && !hasReached(filePosition());
+  }
+
+  /** Whether a start has to {@link #replay} entries. */
+  public boolean isBehindFile() {
+    return following != null && isNeeded() && !hasReached(filePosition());
+  }
+
+  /** See {@link MirrorReplay}. Call before Raft starts. */
+  public void replay(OrderedLogs stored) {
+    attempt(
+        () -> {
+          Following now = following;
+          if (now == null || !store.options().keeps(MergeRule.MIRROR_IS_REPLAYED)) {
+            return;
+          }
+          long from = now.position();
+          new MirrorReplay(stored, rules)
+              .run(now.open, store.state(), step(now, filePosition(), true));
+          sync(now);
+          (isBehindFile() ? log.atWarn() : log.atInfo())
+              .addKeyValue("from", from)
+              .addKeyValue("to", now.position())
+              .log(
+                  isBehindFile()
+                      ? "the stored Raft logs do not bring the mirror to the file's position"
+                      : "mirror replayed");
+        });
+  }
+
+  private void sync(Following now) throws IOException {
+    now.open.sync();
+    publish(now);
   }
 
   private boolean hasReached(long position) {
@@ -210,9 +294,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   }
 
   private void open(Path file) throws IOException {
-    Following opened = new Following(new OpenMirror(file, store.options(), appliers));
+    Following opened =
+        new Following(
+            new OpenMirror(
+                file, store.options(), mirror -> new MirrorApplier(logs, chunks, mirror, rules)));
     try {
-      opened.open.mirror().sync();
+      omitIndexes(opened);
       if (!opened.open.standing().isExact()) {
         withholdFeed(opened);
       }
@@ -224,6 +311,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       if (following == null) {
         opened.open.close();
       }
+    }
+  }
+
+  private void omitIndexes(Following now) {
+    if (isNeeded() && uses.mayOmitIndexes()) {
+      now.open.omitIndexes();
     }
   }
 
@@ -242,7 +335,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
         && (standing.phase().isPresent() || (isNeeded() && now.position() >= filePosition()))) {
       throw new IOException("it lacks %d rows, and tables merge".formatted(standing.unknownRows()));
     }
-    chunks.keepFor(standing.state());
+    chunks.keepFor(now.open.synced());
     if (now.span == null && standing.isExact()) {
       now.open.feed(uses.spool().isPresent());
       now.span = trimSpool(now, Long.MAX_VALUE);
@@ -259,7 +352,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   private SpoolSpan trimSpool(Following now, long room) {
     return uses.spool()
-        .map(limits -> now.open.mirror().trim(Math.min(room, limits.bytes()), limits.age()))
+        .map(limits -> now.open.trimSpool(Math.min(room, limits.bytes()), limits.age()))
         .orElse(new SpoolSpan(now.position(), now.position(), 0));
   }
 
@@ -431,6 +524,42 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   }
 
   @Override
+  public boolean canFollow(long position, int rows) {
+    Following now = following;
+    long file = filePosition();
+    if (now == null
+        || !now.open.standing().mayLag()
+        || Math.max(now.position(), lead.position()) < file
+        || (lagRows() + rows > SHORT_LAG_ROWS && store.pendingChanges() > 0)) {
+      return reaches(position);
+    }
+    return (lagRows() <= MAX_LAG_ROWS || reaches(file))
+        && (lead.extend(file, position, rows) || reaches(position));
+  }
+
+  @Override
+  public boolean allowsSkip(long position) {
+    return !store.options().keeps(MergeRule.MIRROR_BEFORE_SKIP) || endLag(position);
+  }
+
+  /**
+   * Until the file has a position, it commits only what the mirror has durably applied. False if
+   * the mirror cannot catch up yet.
+   */
+  private boolean endLag(long until) {
+    lead.stopUntil(until);
+    attempt(
+        () -> {
+          advanceTo(lead.position());
+          Following now = following;
+          if (now != null) {
+            sync(now);
+          }
+        });
+    return syncedPosition().orElse(Long.MAX_VALUE) >= lead.position();
+  }
+
+  @Override
   public void runAhead() {
     uses.advanced();
   }
@@ -445,25 +574,36 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     }
   }
 
+  /**
+   * @param stillRead whether the file can stand before those entries, now or after a power loss
+   */
+  private OpenMirror.Step step(Following now, long last, boolean stillRead) {
+    Standing before = now.open.standing();
+    boolean merges =
+        !store.state().writers().hasOneWriter()
+            || !before.state().writers().hasOneWriter()
+            || before.phase().isPresent()
+            || isNeeded();
+    return new OpenMirror.Step(
+        last,
+        stillRead && merges,
+        uses.hasReaders() || lead.isStoppedAt(filePosition()),
+        fence -> {
+          if (before.unknownRows() == 0) {
+            uses.passed(fence, now.open.file());
+          }
+        });
+  }
+
   private boolean apply(Following now) throws IOException {
+    return apply(now, step(now, Long.MAX_VALUE, true));
+  }
+
+  private boolean apply(Following now, OpenMirror.Step step) throws IOException {
     if (lack != null) {
       return false;
     }
-    Standing before = now.open.standing();
-    now.open
-        .mirror()
-        .keepFormerRows(
-            !store.state().writers().hasOneWriter()
-                || !before.state().writers().hasOneWriter()
-                || before.phase().isPresent()
-                || isNeeded());
-    boolean applied =
-        now.open.step(
-            fence -> {
-              if (before.unknownRows() == 0) {
-                uses.passed(fence, now.open.file());
-              }
-            });
+    boolean applied = now.open.step(step);
     publish(now);
     OptionalLong seed = now.open.stoppedAt();
     if (seed.isPresent()) {
@@ -539,7 +679,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   /**
    * Applies the next entries, on a thread beside the applier's; false if there are none. Without
-   * readers the mirror stays one transaction ahead at most, so that it keeps few former rows.
+   * readers the mirror stays one transaction ahead at most, so that it keeps few former rows. What
+   * the file has applied first is left to {@link #maintain}.
    *
    * @param decided where the node stands
    */
@@ -548,9 +689,10 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     attempt(
         () -> {
           Following now = following;
+          long echoes = decided > filePosition() ? decided - 1 : -1;
           applied[0] =
               now != null
-                  && (now.position() <= Math.max(requested, decided) || uses.hasReaders())
+                  && (now.position() <= Math.max(requested, echoes) || uses.hasReaders())
                   && apply(now);
         });
     return applied[0];
@@ -560,6 +702,12 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   public OptionalLong position() {
     Following now = following;
     return now == null ? OptionalLong.empty() : OptionalLong.of(now.position());
+  }
+
+  /** The same after a power loss. */
+  public OptionalLong syncedPosition() {
+    Following now = following;
+    return now == null ? OptionalLong.empty() : OptionalLong.of(now.open.synced().position());
   }
 
   /**
@@ -585,6 +733,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
           }
           checkDamage();
           if (trimmed != null && trimmed.equals(following)) {
+            omitIndexes(trimmed);
+            follow(trimmed, durable.position());
             check(trimmed, durable.position());
             trim(trimmed, durable);
           }
@@ -641,6 +791,15 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
         && now.position() >= filePosition();
   }
 
+  /** Applies what the file has durably applied first. No former row of that is read any more. */
+  private void follow(Following now, long durable) throws IOException {
+    boolean more = isNeeded();
+    while (more && now.position() < durable) {
+      more = apply(now, step(now, durable, false));
+    }
+    sync(now);
+  }
+
   private void check(Following now, long filePosition) throws IOException {
     checkLogs(now, filePosition);
     if (!Files.exists(now.open.file())) {
@@ -656,12 +815,17 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   private void trim(Following now, ReplicaState durable) throws IOException {
     if (now.forgotten < durable.position()) {
-      now.open.mirror().forgetUpTo(durable);
+      now.open.forgetUpTo(durable);
       now.forgotten = Math.min(durable.position(), now.position());
     }
-    now.open.compactIfDue(files);
+    // Otherwise a transaction could wait for the copy under the application's write lock.
+    if (now.open.isWorthCompacting(files)
+        && endLag(logs.committed(LogId.ORDER) + 1)
+        && now.equals(following)) {
+      now.open.compact(files);
+    }
     // After a large transaction, the file needs this memory for its own page cache.
-    now.open.mirror().replica().outlook().releaseMemory();
+    now.open.releaseMemory();
     SpoolSpan span = now.span;
     if (span != null && lack == null) {
       // On a disk that is nearly full, the spool only uses its pages again.

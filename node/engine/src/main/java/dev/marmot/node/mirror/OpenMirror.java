@@ -8,8 +8,10 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.Seed;
+import dev.marmot.sqlite.feed.SpoolSpan;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -20,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A mirror that follows the order log, with the fences that it proposes. Guarded by the lock of the
- * {@link MirrorKeeper}, except for the methods that say otherwise.
+ * A mirror that follows the order log, with the fences that it proposes. Thread-safe. It takes no
+ * lock of the store, so a capture or an apply transaction can make it catch up.
  *
  * <p>Invariant: it passes no valid seed other than its own, and those that were ordered before it
  * was seeded itself.
@@ -31,15 +33,30 @@ final class OpenMirror implements AutoCloseable {
 
   private final Path file;
   private final StoreOptions options;
-  private final Function<Mirror, MirrorApplier> appliers;
+  private Function<Mirror, MirrorApplier> appliers;
   private Mirror mirror;
-  private MirrorApplier applier;
+
+  /** Null after a failure, whose transaction has left traces in the mirror's memory. */
+  private @Nullable MirrorApplier applier;
+
+  private boolean closed;
   private boolean feeds;
   private boolean compacts = true;
   private OptionalLong stoppedAt = OptionalLong.empty();
   private @Nullable Proposal proposal;
   private volatile Standing standing;
+  private volatile ReplicaState synced;
   private volatile long acceptedAt = -1;
+
+  /**
+   * How entries are applied.
+   *
+   * @param last no entry after this position is
+   * @param keepsFormerRows see {@link Mirror#keepFormerRows}
+   * @param syncs whether they are durable at once, even if the mirror {@link Standing#mayLag}
+   * @param fences is told of each fence while the mirror stands exactly there
+   */
+  record Step(long last, boolean keepsFormerRows, boolean syncs, Consumer<Fence> fences) {}
 
   /**
    * Where a mirror stands. Immutable.
@@ -65,20 +82,28 @@ final class OpenMirror implements AutoCloseable {
     boolean isExact() {
       return unknownRows == 0 && !seeded;
     }
+
+    /** Whether the file may pass it. The fate of a primary's part can depend on later entries. */
+    boolean mayLag() {
+      return isExact() && phase.isPresent() && !state.writers().hasOneWriter();
+    }
   }
 
   /** A fence is lost only with the epoch in which it was proposed. */
   private record Proposal(String id, long epoch) {}
 
-  OpenMirror(Path file, StoreOptions options, Function<Mirror, MirrorApplier> appliers) {
+  OpenMirror(Path file, StoreOptions options, Function<Mirror, MirrorApplier> appliers)
+      throws IOException {
     this.file = file;
     this.options = options;
     this.appliers = appliers;
     this.mirror = Mirror.open(file, options);
     try {
+      mirror.sync();
       this.applier = appliers.apply(mirror);
       this.standing = standingOf(mirror);
-    } catch (RuntimeException e) {
+      this.synced = standing.state();
+    } catch (IOException | RuntimeException e) {
       mirror.close();
       throw e;
     }
@@ -98,11 +123,22 @@ final class OpenMirror implements AutoCloseable {
     return file;
   }
 
-  Mirror mirror() {
+  private MirrorApplier applier() {
+    if (applier == null) {
+      mirror.close();
+      mirror = Mirror.open(file, options);
+      mirror.feed(feeds);
+      applier = appliers.apply(mirror);
+      standing = standingOf(mirror);
+    }
+    return applier;
+  }
+
+  private Mirror mirror() {
+    var unused = applier();
     return mirror;
   }
 
-  /** Thread-safe. */
   Standing standing() {
     return standing;
   }
@@ -111,60 +147,118 @@ final class OpenMirror implements AutoCloseable {
     return standing.position();
   }
 
-  /**
-   * Whether a file at this position has rows that rest on this mirror's seed alone. Thread-safe.
-   */
+  /** Where it stands after a power loss. */
+  ReplicaState synced() {
+    return synced;
+  }
+
+  synchronized void sync() throws IOException {
+    if (synced.position() < position()) {
+      mirror.sync();
+      synced = standing.state();
+    }
+  }
+
+  /** Whether a file at this position has rows that rest on this mirror's seed alone. */
   boolean isSeededAt(long position) {
     return standing.seeded() || position < acceptedAt;
   }
 
-  void forgetEstimates() {
-    mirror.forgetEstimates();
+  synchronized void forgetEstimates() {
+    mirror().forgetEstimates();
     standing = standingOf(mirror);
   }
 
   /** The position of another node's seed that it must not pass. */
-  OptionalLong stoppedAt() {
+  synchronized OptionalLong stoppedAt() {
     return stoppedAt;
   }
 
   /** See {@link Mirror#feed}. */
-  void feed(boolean wanted) {
-    mirror.feed(wanted);
+  synchronized void feed(boolean wanted) {
+    mirror().feed(wanted);
     feeds = wanted;
   }
 
-  /**
-   * Applies the next entries; false if there are none that it may apply.
-   *
-   * @param fences is told of each fence while the mirror stands exactly there
-   */
-  boolean step(Consumer<Fence> fences) {
+  /** Applies the next entries; false if there are none that it may apply. */
+  synchronized boolean step(Step step) {
+    if (closed) {
+      return false;
+    }
+    MirrorApplier next = applier();
+    // Until the switch of format, a node may return to a release that replays nothing.
+    boolean syncs =
+        step.syncs() || !standing.mayLag() || !standing.phase().orElseThrow().isDecided();
+    mirror.syncEachCommit(syncs);
+    mirror.keepFormerRows(step.keepsFormerRows());
+    applier = null;
     try {
-      return applier.step(this::mayPassSeed, fences.andThen(this::passed));
+      boolean applied =
+          next.step(step.last(), this::mayPassSeed, step.fences().andThen(this::passed));
+      applier = next;
+      standing = standingOf(mirror);
+      synced = applied && syncs ? standing.state() : synced;
+      return applied;
     } catch (PartUnavailableException e) {
       log.atDebug().setCause(e).log("the mirror tries again");
-      reopen(); // the transaction that was rolled back has left traces in memory
       return false;
-    } finally {
-      standing = standingOf(mirror);
     }
   }
 
-  private void reopen() {
-    mirror.close();
-    mirror = Mirror.open(file, options);
-    applier = appliers.apply(mirror);
-    mirror.feed(feeds);
+  /** Applies entries until it has a position; false if it cannot. */
+  boolean reach(long position, Step step) {
+    boolean more = true;
+    while (more && position() < position) {
+      synchronized (this) {
+        more = position() < position && step(step);
+      }
+    }
+    return position() >= position;
+  }
+
+  /** Takes its entries from other logs while some work runs. */
+  synchronized void using(Function<Mirror, MirrorApplier> others, Runnable work) {
+    Function<Mirror, MirrorApplier> usual = appliers;
+    appliers = others;
+    applier = null;
+    try {
+      work.run();
+    } finally {
+      appliers = usual;
+      applier = null;
+    }
+  }
+
+  /** See {@link Mirror#forgetUpTo}. */
+  synchronized void forgetUpTo(ReplicaState durable) {
+    mirror().forgetUpTo(durable);
+  }
+
+  /** See {@link Mirror#trim}. */
+  synchronized SpoolSpan trimSpool(long mostBytes, Duration mostAge) {
+    return mirror().trim(mostBytes, mostAge);
+  }
+
+  /** Does nothing if it omits them already. */
+  synchronized void omitIndexes() {
+    if (!mirror().omitsIndexes()) {
+      applier = null;
+      mirror.omitIndexes();
+    }
+  }
+
+  synchronized void releaseMemory() {
+    mirror().replica().outlook().releaseMemory();
+  }
+
+  synchronized boolean isWorthCompacting(MirrorFiles files) {
+    return compacts && files.isWorthCompacting(file, mirror()::usedBytes);
   }
 
   /** A failure leaves the mirror as it was, and is not repeated while it stays open. */
-  void compactIfDue(MirrorFiles files) {
-    if (!compacts || !files.isWorthCompacting(file, mirror::usedBytes)) {
-      return;
-    }
+  synchronized void compact(MirrorFiles files) {
     try {
-      mirror.compact(files.scratch());
+      mirror().compact(files.scratch());
       log.atInfo().addKeyValue("bytes", mirror.usedBytes()).log("mirror compacted");
     } catch (IOException e) {
       compacts = false;
@@ -172,7 +266,7 @@ final class OpenMirror implements AutoCloseable {
           .addKeyValue("reason", e.getMessage())
           .log("cannot compact the mirror; it keeps its free space for later rows");
     }
-    reopen();
+    applier = null;
   }
 
   private boolean mayPassSeed(Fence fence, long position) {
@@ -202,32 +296,33 @@ final class OpenMirror implements AutoCloseable {
   }
 
   /** Offers a mirror that has stopped as a seed, and lets it go on. */
-  void reseed(long after) {
-    mirror.seed(Optional.of(Seed.after(Math.max(after, stoppedAt.orElseThrow()))));
+  synchronized void reseed(long after) {
+    mirror().seed(Optional.of(Seed.after(Math.max(after, stoppedAt.orElseThrow()))));
     stoppedAt = OptionalLong.empty();
     proposal = null;
     standing = standingOf(mirror);
   }
 
   /** Its seed or its settlement, unless a fence is under way in this epoch of the node. */
-  Optional<Fence> dueFence(long epoch) {
+  synchronized Optional<Fence> dueFence(long epoch) {
     if (proposal != null && proposal.epoch() == epoch) {
       return Optional.empty();
     }
-    Optional<Fence> due = mirror.seed().map(Seed::fence).or(this::settlement);
+    Optional<Fence> due = mirror().seed().map(Seed::fence).or(this::settlement);
     proposal = due.map(fence -> new Proposal(fence.getId(), epoch)).orElse(null);
     return due;
   }
 
   private Optional<Fence> settlement() {
-    return applier
+    return applier()
         .settlement()
         .map(
             it -> Fence.newBuilder().setId(UUID.randomUUID().toString()).setSettlement(it).build());
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    closed = true;
     mirror.close();
   }
 }

@@ -73,7 +73,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
             originOptions,
             applierOptions,
             chunks,
-            new Skips(store, ProtocolRules.ALL),
+            new Skips(store, position -> mirror().allowsSkip(position), ProtocolRules.ALL),
             new RowsInDoubt(chunks, () -> onBehind.run()),
             new CircuitBreaker(() -> state().position(), () -> wake(Replication::wakeApplier)),
             new StateWaiters(this::state));
@@ -133,7 +133,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     timings = watcher;
   }
 
-  /** Sets the mirror that goes ahead of the file. Call before the start. */
+  /** Sets the mirror that the file follows. Call before the start. */
   public void follow(MirrorGate gate) {
     mirror = gate;
   }

@@ -7,28 +7,30 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /** What of a SQLite file survives a power loss. Confined to one thread. */
-public record DurableCopy(Path file) {
-  private static final String SYNCED = ".synced";
+public record DurableCopy(Path file, Path copy) {
+  public DurableCopy(Path file) {
+    this(file, Path.of(file + ".synced"));
+  }
 
   /**
    * All that is committed does from now on. Nobody writes meanwhile: file and WAL belong together.
    */
   public void keep() {
-    copy("", SYNCED);
-    copy("-wal", "-wal" + SYNCED);
+    copy(file, copy, "");
+    copy(file, copy, "-wal");
   }
 
   /** The file as it was then; nobody has it open. */
   public void restore() {
-    copy(SYNCED, "");
-    copy("-wal" + SYNCED, "-wal");
-    copy("-shm" + SYNCED, "-shm"); // there is none: it is made from the WAL
+    copy(copy, file, "");
+    copy(copy, file, "-wal");
+    copy(copy, file, "-shm"); // there is none: it is made from the WAL
   }
 
   /** One of the files that belong together takes the place of another; what is not there goes. */
-  private void copy(String from, String to) {
-    Path source = Path.of(file + from);
-    Path target = Path.of(file + to);
+  private static void copy(Path from, Path to, String suffix) {
+    Path source = Path.of(from + suffix);
+    Path target = Path.of(to + suffix);
     try {
       if (Files.exists(source)) {
         Files.copy(source, target, StandardCopyOption.REPLACE_EXISTING);

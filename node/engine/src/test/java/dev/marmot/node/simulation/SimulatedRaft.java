@@ -140,6 +140,16 @@ public final class SimulatedRaft {
       return logs;
     }
 
+    /** What is on the disk. */
+    public OrderedLogs stored() {
+      return new SimulatedStoredLogs(
+          IntStream.range(0, floors.length).mapToObj(this::disk).toList());
+    }
+
+    private RaftDisk disk(int log) {
+      return groups.log(log).copy(id).disk();
+    }
+
     public void stop() {
       groups.stopped(id);
       logs().die();
@@ -170,14 +180,19 @@ public final class SimulatedRaft {
     /** Hands a random part of the committed entries to the process. */
     public void deliverSome(RandomGenerator random) {
       for (int log = 0; log < floors.length; log++) {
-        logs().follow(log, logs().committed(new LogId(log)) + random.nextInt(6));
+        deliver(log, logs().committed(new LogId(log)) + random.nextInt(6));
       }
     }
 
     public void deliverAll() {
       for (int log = 0; log < floors.length; log++) {
-        logs().follow(log, Long.MAX_VALUE);
+        deliver(log, Long.MAX_VALUE);
       }
+    }
+
+    /** Ratis commits only what its own copy has synced ({@code RaftLogBase.updateCommitIndex}). */
+    private void deliver(int log, long upTo) {
+      logs().follow(log, Math.min(upTo, disk(log).synced()));
     }
 
     /** The next few reads of one log fail. */

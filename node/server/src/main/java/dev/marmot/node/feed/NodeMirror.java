@@ -14,6 +14,7 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.raft.ratis.disk.StoredLogs;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -57,6 +58,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   public NodeMirror(
       NodeConfig config,
       String cluster,
+      Path raftLogs,
       SqliteReplicaStore store,
       Replicator replicator,
       RaftNode raft)
@@ -75,6 +77,14 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
             files(config, cluster, store),
             this,
             ProtocolRules.ALL);
+    if (keeper.isBehindFile()) {
+      try (StoredLogs stored = StoredLogs.open(raftLogs, cluster)) {
+        keeper.replay(stored);
+      } catch (IOException | RuntimeException e) {
+        keeper.close();
+        throw e;
+      }
+    }
     replicator.follow(keeper);
     replicator.onEntry(
         () -> {
@@ -133,7 +143,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   }
 
   private long step() throws InterruptedException {
-    if (System.nanoTime() - nextRoundNanos >= 0) {
+    if (System.nanoTime() - nextRoundNanos >= 0 || keeper.lagsFar()) {
       nextRoundNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ROUND_MILLIS);
       keeper.maintain(store::sync);
       replicator
@@ -221,6 +231,11 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   @Override
   public boolean hasReaders() {
     return config.feed().enabled() || rollsBackAlone();
+  }
+
+  @Override
+  public boolean mayOmitIndexes() {
+    return replicator.progress().isPresent() && replicator.decides();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.marmot.raft.ratis.disk;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.marmot.raft.OrderedLogs;
 import dev.marmot.shaded.ratis.proto.RaftProtos.LogEntryProto;
 import dev.marmot.shaded.ratis.proto.RaftProtos.RaftConfigurationProto;
 import dev.marmot.shaded.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
@@ -18,7 +19,9 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -43,15 +46,33 @@ final class OfflineLog {
     for (LogSegmentPath segment : segments()) {
       read(
           segment,
-          entry -> {
-            if (entry.hasStateMachineLogEntry()) {
-              ByteString bytes = EntryBytes.of(entry);
-              if (!bytes.equals(EntryBytes.NUDGE)) {
-                reader.entry(entry.getTerm(), entry.getIndex(), bytes);
-              }
-            }
-          });
+          entry ->
+              proposed(entry).ifPresent(it -> reader.entry(entry.getTerm(), entry.getIndex(), it)));
     }
+  }
+
+  /** By index, the entries of the segment in which this one belongs. */
+  Map<Long, OrderedLogs.Read> segmentOf(long index) throws IOException {
+    Map<Long, OrderedLogs.Read> entries = new HashMap<>();
+    long earlier = LogFiles.segments(group).stream().filter(it -> it.start() <= index).count();
+    if (earlier > 0) {
+      read(
+          segments().get((int) earlier - 1),
+          entry ->
+              entries.put(
+                  entry.getIndex(),
+                  proposed(entry)
+                      .<OrderedLogs.Read>map(it -> new OrderedLogs.Entry(entry.getTerm(), it))
+                      .orElse(new OrderedLogs.RaftOwn())));
+    }
+    return entries;
+  }
+
+  private static Optional<ByteString> proposed(LogEntryProto entry) {
+    return Optional.of(entry)
+        .filter(LogEntryProto::hasStateMachineLogEntry)
+        .map(EntryBytes::of)
+        .filter(bytes -> !bytes.equals(EntryBytes.NUDGE));
   }
 
   /**

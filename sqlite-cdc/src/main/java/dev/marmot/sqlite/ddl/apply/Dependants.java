@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.ddl.model.SchemaObject;
 import dev.marmot.sqlite.ddl.model.SchemaObject.Kind;
+import dev.marmot.sqlite.ddl.state.SpareIndexes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TriggerSql;
 import dev.marmot.sqlite.schema.VersionDependence;
@@ -135,6 +136,7 @@ final class Dependants {
             .map(row -> row.type() + " " + Sql.fold(row.name()))
             .collect(Collectors.toSet());
     List<SchemaObject> objects = new ArrayList<>(to.objects());
+    objects.removeAll(Set.copyOf(SpareIndexes.omitted(connection, to)));
     objects.sort(Comparator.comparing(object -> ORDER.indexOf(object.kind())));
     for (SchemaObject object : objects) {
       Optional<String> lacking = missingTableOf(object);
@@ -201,8 +203,11 @@ final class Dependants {
 
   /** The indexes of a new table, before it has rows. */
   void createIndexes(MigratedTable table) throws SQLException {
+    List<SchemaObject> omitted = SpareIndexes.omitted(connection, to);
     for (SchemaObject object : to.objects()) {
-      if (object.table() == table.id() && object.kind() == Kind.INDEX) {
+      if (object.table() == table.id()
+          && object.kind() == Kind.INDEX
+          && !omitted.contains(object)) {
         var unused = create(object);
       }
     }

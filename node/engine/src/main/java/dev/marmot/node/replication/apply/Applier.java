@@ -3,6 +3,7 @@ package dev.marmot.node.replication.apply;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.node.replication.apply.HeldRetry.Retried;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
+import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
@@ -141,8 +142,16 @@ public final class Applier {
             .map(Migration::schema)
             .filter(change -> !change.changes().isEmpty())
             .toList();
-    if ((!schema.isEmpty() && !observer.mayFollow(schema))
-        || !mirror.reaches(plan.last().index())) {
+    if (!schema.isEmpty() && !observer.mayFollow(schema)) {
+      return retried;
+    }
+    boolean allowed =
+        changes.isEmpty() && needsNoDecision(plan)
+            ? mirror.canFollow(
+                plan.last().index(),
+                plan.standsAlone() ? Integer.MAX_VALUE : plan.rows() + plan.entries().size())
+            : mirror.reaches(plan.last().index());
+    if (!allowed) {
       return retried;
     }
     if (plan.rows() >= FEW_ROWS) {
@@ -156,6 +165,31 @@ public final class Applier {
     }
     mirror.prepare(); // tables may merge from now on
 
+    return true;
+  }
+
+  /**
+   * Whether a plan has only change sets whose origins had seen all ordered rows. A wrong answer
+   * costs time only, because the mirror catches up when it is asked for a decision.
+   */
+  private boolean needsNoDecision(Plan plan) {
+    long file = store.state().file();
+    long newest = echoes.isEmpty() ? -1 : state().position();
+    long ofOtherFiles = -1;
+    for (Plan.Entry entry : plan.entries()) {
+      for (Plan.Action action : entry.actions()) {
+        ChangeSet changes = action.written().orElse(null);
+        if (changes == null || !changes.decided()) {
+          return false;
+        }
+        ofOtherFiles = changes.file() == file ? ofOtherFiles : newest;
+        if (changes.base() < ofOtherFiles || DecidedRows.isContended(changes, window())) {
+          return false;
+        }
+        file = changes.file();
+        newest = entry.index();
+      }
+    }
     return true;
   }
 

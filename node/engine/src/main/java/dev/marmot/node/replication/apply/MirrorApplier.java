@@ -55,19 +55,20 @@ public final class MirrorApplier {
 
   /** Applies what is next; false when there is nothing to do now. */
   public boolean step() {
-    return step((seed, position) -> true, fence -> {});
+    return step(Long.MAX_VALUE, (seed, position) -> true, fence -> {});
   }
 
   /**
    * The same with a look at the fences.
    *
+   * @param last it applies no entry after this position
    * @param passesSeed whether the mirror may apply a valid seed at a position
    * @param fences is told of each fence while the mirror stands exactly there
    */
-  public boolean step(BiPredicate<Fence, Long> passesSeed, Consumer<Fence> fences) {
+  public boolean step(long last, BiPredicate<Fence, Long> passesSeed, Consumer<Fence> fences) {
     Optional<Plan> next =
         planner
-            .next(store.state(), MOST_ROWS)
+            .next(store.state(), MOST_ROWS, last)
             .filter(
                 plan ->
                     fences(plan)

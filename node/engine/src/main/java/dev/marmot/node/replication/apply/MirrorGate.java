@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Keeps the application's file from passing the mirror, which decides what the file follows
+ * Keeps the application's file from applying what its mirror has yet to decide, or could not repeat
  * (docs/internals/merging.md#the-mirror). Belongs to the applier thread, except for the methods
  * that say otherwise.
  */
@@ -44,6 +44,19 @@ public interface MirrorGate {
 
   /** Brings the mirror to a position; false if the file has to wait for that. */
   default boolean reaches(long position) {
+    return true;
+  }
+
+  /** The same for entries with so many rows that need no decision, so the file may go first. */
+  default boolean canFollow(long position, int rows) {
+    return reaches(position);
+  }
+
+  /**
+   * A log is about to drop entries up to a position. False while the mirror needs them.
+   * Thread-safe.
+   */
+  default boolean allowsSkip(long position) {
     return true;
   }
 

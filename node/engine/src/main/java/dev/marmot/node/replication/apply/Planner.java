@@ -84,7 +84,12 @@ public final class Planner {
    * @param maxRows an entry is added to a plan while it has fewer rows than this
    */
   public Optional<Plan> next(ReplicaState state, int maxRows) {
-    return plan(state, maxRows, false);
+    return next(state, maxRows, Long.MAX_VALUE);
+  }
+
+  /** The same without the entries after a position. */
+  Optional<Plan> next(ReplicaState state, int maxRows, long last) {
+    return plan(state, maxRows, last, false);
   }
 
   /**
@@ -92,10 +97,12 @@ public final class Planner {
    * have no values, so the plan cannot be written.
    */
   Optional<Plan> outline(ReplicaState state, int maxRows) {
-    return chunks.outlines().isEmpty() ? Optional.empty() : plan(state, maxRows, true);
+    return chunks.outlines().isEmpty()
+        ? Optional.empty()
+        : plan(state, maxRows, Long.MAX_VALUE, true);
   }
 
-  private Optional<Plan> plan(ReplicaState state, int maxRows, boolean outline) {
+  private Optional<Plan> plan(ReplicaState state, int maxRows, long last, boolean outline) {
     outlining = outline;
     decodedBytes = 0;
     decodedRows = 0;
@@ -104,7 +111,7 @@ public final class Planner {
       return Optional.empty();
     }
     OrderState order = new OrderState(state, rules);
-    long newest = logs.committed(LogId.ORDER);
+    long newest = Math.min(last, logs.committed(LogId.ORDER));
     int rows = 0;
 
     for (long index = state.position() + 1;

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,7 @@ public final class Skips {
   private static final Logger logger = LoggerFactory.getLogger(Skips.class);
 
   private final ReplicaStore store;
+  private final LongPredicate mirror;
   private final ProtocolRules rules;
   private final Map<LogId, Waiting> waiting = new HashMap<>();
 
@@ -36,6 +38,14 @@ public final class Skips {
   private record Waiting(Floor floor, CompletableFuture<Floor> allowed) {}
 
   public Skips(ReplicaStore store, ProtocolRules rules) {
+    this(store, position -> true, rules);
+  }
+
+  /**
+   * @param mirror whether the mirror allows a skip to a floor at this position
+   */
+  public Skips(ReplicaStore store, LongPredicate mirror, ProtocolRules rules) {
+    this.mirror = mirror;
     this.store = store;
     this.rules = rules;
   }
@@ -84,6 +94,7 @@ public final class Skips {
             }
           });
     }
+    allowed.values().removeIf(one -> !mirror.test(one.floor().position()));
     if (allowed.isEmpty()) {
       return;
     }

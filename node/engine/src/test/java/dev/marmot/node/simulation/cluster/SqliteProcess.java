@@ -81,7 +81,7 @@ final class SqliteProcess implements AutoCloseable {
     interrupted = new Interrupted(server);
     watched = interrupted.around(store);
     chunks = new ChunkIndex(store::state, rules);
-    skips = new Skips(watched, rules);
+    skips = new Skips(watched, this::allowsSkip, rules);
     logs = server.raft.start(chunks, skips, random);
     mirror =
         new MirrorKeeper(
@@ -91,6 +91,9 @@ final class SqliteProcess implements AutoCloseable {
             MirrorFiles.of(Path.of(server.file + ".mirror"), "", server.file, store),
             new MirrorUses() {},
             rules);
+    if (mirror.isBehindFile()) {
+      mirror.replay(server.raft.stored());
+    }
     EpochCounter epochs = server.raft.epochs();
     OrderedLogs checked =
         new WatchedLogs(
@@ -125,6 +128,10 @@ final class SqliteProcess implements AutoCloseable {
             skips,
             new LogMaintenance.Options(Duration.ofMinutes(2), server.raft::leadsOrderLog, rules));
     origin.open();
+  }
+
+  private boolean allowsSkip(long position) {
+    return mirror.allowsSkip(position);
   }
 
   private static StoreOptions options(SqliteServer server, Mix mix) {

@@ -1,5 +1,7 @@
 package dev.marmot.node.simulation.cluster;
 
+import dev.marmot.node.mirror.MirrorBehindException;
+import dev.marmot.node.mirror.MirrorKeeper;
 import dev.marmot.node.simulation.DurableCopy;
 import dev.marmot.node.simulation.SimulatedRaft;
 import dev.marmot.node.simulation.oracle.Applications;
@@ -24,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -41,6 +44,13 @@ final class SqliteServer implements Interrupted.Listener {
   /** A commit for which the application waits, as with {@code marmot position}. */
   private record Unconfirmed(Commit commit, BooleanSupplier receipt) {}
 
+  private record SyncedMirror(Path mirror, long position) {
+    /** The keeper deletes other files in the mirror's directory. */
+    DurableCopy in(Path file) {
+      return new DurableCopy(mirror, Path.of(file + ".mirror-copy"));
+    }
+  }
+
   final int id;
   final Path file;
   final SimulatedRaft.Member raft;
@@ -51,6 +61,7 @@ final class SqliteServer implements Interrupted.Listener {
   private final RunLog log;
   private final List<Unconfirmed> unconfirmed = new ArrayList<>();
   private @Nullable SqliteProcess process;
+  private Optional<SyncedMirror> copiedMirror = Optional.empty();
   private boolean racing;
   private int lockRaces;
 
@@ -109,6 +120,7 @@ final class SqliteServer implements Interrupted.Listener {
     long before = process.position();
     try {
       step.accept(process);
+      keepSyncedMirror();
       joining &= !process.isReady();
       if (process.position() != before) {
         note("is at " + process.position());
@@ -119,12 +131,32 @@ final class SqliteServer implements Interrupted.Listener {
       kill();
     } catch (Interrupted.Failed e) {
       note("retries a failed call later");
+    } catch (MirrorBehindException e) {
+      note("waits for its mirror");
     } catch (IllegalStateException e) {
       if (!String.valueOf(e.getMessage()).endsWith("being opened again; it is tried again")) {
         throw e;
       }
       note("retries an unreadable log later");
     }
+  }
+
+  private void keepSyncedMirror() {
+    MirrorKeeper mirror = process().mirror;
+    if (mix.faults().contains(Fault.POWER_LOSS)
+        && mirror.position().equals(mirror.syncedPosition())
+        && !syncedMirror().equals(copiedMirror)) {
+      copiedMirror = syncedMirror();
+      copiedMirror.ifPresent(it -> it.in(file).keep());
+    }
+  }
+
+  private Optional<SyncedMirror> syncedMirror() {
+    MirrorKeeper mirror = process().mirror;
+    return mirror
+        .view()
+        .ready()
+        .map(it -> new SyncedMirror(it.file(), mirror.syncedPosition().orElseThrow()));
   }
 
   void write() {
@@ -166,6 +198,8 @@ final class SqliteServer implements Interrupted.Listener {
 
   void kill() {
     if (process != null) {
+      // If the mirror was synced after the copy, a power loss leaves all of it.
+      copiedMirror = copiedMirror.filter(it -> syncedMirror().equals(Optional.of(it)));
       raft.stop();
       process.close();
       process = null;
@@ -176,6 +210,7 @@ final class SqliteServer implements Interrupted.Listener {
   void losePower() {
     kill();
     raft.losePower(random);
+    copiedMirror.ifPresent(it -> it.in(file).restore());
     applications.reconnect(id, new DurableCopy(file)::restore);
     applications.round().lostPower(id);
   }

@@ -278,6 +278,9 @@ final class MigratingNode implements AutoCloseable {
             new MirrorFiles(files.directory(), files.prefix(), file, () -> freeBytes),
             new MirrorUses() {},
             rules);
+    if (mirror.isBehindFile()) {
+      mirror.replay(logs.stored());
+    }
     applier.follow(mirror);
     DecidedAhead decided =
         new DecidedAhead(

@@ -130,6 +130,7 @@ final class MirrorKeeperTest {
     List<List<String>> rows = cluster.converged(List.of("user"));
     String events =
         "SELECT position, kind, hex(before), hex(after) FROM __marmot__event ORDER BY id";
+    cluster.nodes.forEach(node -> node.mirror().maintain(node.store()::sync));
     for (MigratingNode node : cluster.nodes) {
       assertThat(read(mirrorOf(node), "SELECT 'user', * FROM user ORDER BY id")).isEqualTo(rows);
       assertThat(read(mirrorOf(node), events)).isEqualTo(read(mirrorOf(cluster.node(1)), events));

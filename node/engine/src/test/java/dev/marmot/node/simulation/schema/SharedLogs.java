@@ -100,6 +100,13 @@ final class SharedLogs {
         .collect(Collectors.toSet());
   }
 
+  /** What a start finds on its disk. */
+  OrderedLogs stored() {
+    Copy all = new Copy();
+    Arrays.setAll(all.committed, log -> logs.get(log).size() - 1);
+    return all;
+  }
+
   /** What a process of a node sees of them, from their beginning. */
   final class Copy implements OrderedLogs {
     private final long[] committed = new long[SHARDS + 1];
