@@ -39,4 +39,7 @@ public interface Deferrals {
 
   /** As tombstones. */
   List<RowImage> keys();
+
+  /** The same for all shadowed rows, also those that are not deferred. */
+  List<RowImage> shadowed();
 }

@@ -152,6 +152,11 @@ public record RowImage(
     return resent && (edit.isPatch() || edit.replaces());
   }
 
+  /** Whether it may stand for a row that was inserted and deleted before any node saw it. */
+  public boolean isTransient() {
+    return tombstone && (edit.isPatch() || movable);
+  }
+
   /** Whether its application has inserted it in place of a row that it had deleted. */
   public boolean reusesKey() {
     return edit.kind() == Edit.Kind.INSERT && !inserted && !resent && !movable;

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.Deferrals;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -71,5 +72,13 @@ record SqliteDeferrals(RowContext in) implements Deferrals {
   @Override
   public List<RowImage> keys() {
     return in.open().get("read deferred rows", in.kept().parked()::deferred);
+  }
+
+  @Override
+  public List<RowImage> shadowed() {
+    List<RowImage> keys = new ArrayList<>();
+    in.open()
+        .run("read shadowed rows", () -> in.kept().hidden().forEach(it -> keys.add(it.keyOnly())));
+    return keys;
   }
 }

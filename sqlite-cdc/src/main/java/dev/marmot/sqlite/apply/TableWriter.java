@@ -237,8 +237,8 @@ public final class TableWriter implements AutoCloseable {
   private int update(CastQuery query, List<SqliteValue> values) throws SQLException {
     int changed =
         schema.userTriggers().isEmpty()
-            ? query.bind(values).update()
-            : triggers.write(schema, () -> query.bind(values).update());
+            ? query.bind(values).updateOnce()
+            : triggers.write(schema, () -> query.bind(values).updateOnce());
     if (documents.isPresent() && values.get(0) instanceof SqliteValue.Int rowid) {
       documents.get().note(rowid.value(), false);
     }

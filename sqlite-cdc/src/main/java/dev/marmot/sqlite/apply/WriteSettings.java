@@ -10,7 +10,7 @@ import java.sql.SQLException;
 final class WriteSettings {
   /** Bytes of pages that a large transaction may keep: a share of the machine's memory. */
   private static final long CACHE_BYTES =
-      Math.max(32L << 20, Math.min(128L << 20, memoryBytes() / 64));
+      Math.max(8L << 20, Math.min(128L << 20, memoryBytes() / 64));
 
   private static final long TRIMMED_BYTES = 2 << 20;
 

@@ -6,6 +6,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.CoreStatement;
@@ -30,6 +31,7 @@ public final class Query implements AutoCloseable {
   private static final int STEP_ROW = 100;
   private static final int STEP_DONE = 101;
   private static final byte[] EMPTY = {};
+  private static final int LARGE_BYTES = 64 << 10;
 
   private final Connection connection;
   private final String sql;
@@ -108,6 +110,21 @@ public final class Query implements AutoCloseable {
     } catch (SQLException e) {
       throw failed(e);
     }
+  }
+
+  /**
+   * The same, and then unbinds the values if one is large. Otherwise the heap and SQLite would each
+   * keep a copy for every statement that has ever written a large row.
+   */
+  public int updateOnce() throws SQLException {
+    int changed = update();
+    for (Object value : parameters) {
+      if (value instanceof byte[] bytes && bytes.length > LARGE_BYTES) {
+        Arrays.fill(parameters, null);
+        Objects.requireNonNull(prepared).pointer.safeRunInt(DB::clear_bindings);
+      }
+    }
+    return changed;
   }
 
   /** Calls back for each row. */

@@ -63,7 +63,7 @@ final class Spool {
       add.bind(1, piece.getPosition())
           .bind(2, clock.millis())
           .bind(3, piece.toByteArray())
-          .update();
+          .updateOnce();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("write the spool of the feed", e);
     }

@@ -238,7 +238,7 @@ public final class ConflictLog implements AutoCloseable {
             .bind(6, clock.millis())
             .bind(7, conflict.winningOrigin())
             .bind(8, stored(conflict))
-            .update()
+            .updateOnce()
         > 0;
   }
 
@@ -264,7 +264,7 @@ public final class ConflictLog implements AutoCloseable {
     }
     identify(replace, conflict, conflict.position())
         .bind(5, stored(conflict.with(lost, conflict.reason())))
-        .update();
+        .updateOnce();
   }
 
   /** Rows of these tables are not logged. */

@@ -178,7 +178,7 @@ public final class HeldRows implements AutoCloseable {
         .bind(4, reason)
         .bind(5, clock.millis())
         .bind(6, Images.bytes(image))
-        .update();
+        .updateOnce();
   }
 
   public void remove(RowImage image) throws SQLException {

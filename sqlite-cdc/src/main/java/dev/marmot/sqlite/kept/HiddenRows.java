@@ -65,7 +65,7 @@ public final class HiddenRows implements AutoCloseable {
 
   /** Adds those values to the image that is kept under a key; both have the same columns. */
   public void addSeen(RowKey key, RowImage image, RowImage seen) throws SQLException {
-    Images.bind(add, key).bind(3, Images.bytes(List.of(image, seen))).update();
+    Images.bind(add, key).bind(3, Images.bytes(List.of(image, seen))).updateOnce();
   }
 
   static Query select(Connection connection) throws SQLException {
@@ -117,7 +117,7 @@ public final class HiddenRows implements AutoCloseable {
   /** Keeps what the order log put under the key; replaces what it had there. */
   public void add(RowKey key, RowImage image) throws SQLException {
     any = true;
-    Images.bind(add, key).bind(3, Images.bytes(image)).update();
+    Images.bind(add, key).bind(3, Images.bytes(image)).updateOnce();
     Map<RowKey, RowImage> known = read.get(Sql.fold(key.table()));
     if (known != null) {
       known.put(folded(key), image);

@@ -112,7 +112,7 @@ public final class ParkedRows implements AutoCloseable {
 
   public void add(RowKey key, RowImage image, int origin) throws SQLException {
     any = true;
-    Images.bind(add, key).bind(3, origin).bind(4, Images.bytes(image)).update();
+    Images.bind(add, key).bind(3, origin).bind(4, Images.bytes(image)).updateOnce();
   }
 
   /** Does nothing if the key is deferred already. */

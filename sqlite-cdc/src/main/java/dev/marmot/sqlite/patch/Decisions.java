@@ -51,27 +51,36 @@ public final class Decisions {
   }
 
   public void add(long position, long number, Decision decision) throws SQLException {
-    add.bind(1, position).bind(2, number).bind(5, "").bind(6, 0).bind(7, 0);
-    add(Part.MERGED, decision.merged());
-    add(Part.KEPT, decision.kept());
-    add(Part.DERIVED, decision.derived());
-    addEntries(Part.CONFLICT, decision.conflicts());
-    addEntries(Part.NOT_UNDONE, decision.notUndone());
+    addRows(position, number, Part.MERGED, decision.merged());
+    addRows(position, number, Part.KEPT, decision.kept());
+    addRows(position, number, Part.DERIVED, decision.derived());
+    addEntries(position, number, Part.CONFLICT, decision.conflicts());
+    addEntries(position, number, Part.NOT_UNDONE, decision.notUndone());
   }
 
-  private void add(Part part, List<RowImage> images) throws SQLException {
+  private void addRows(long position, long number, Part part, List<RowImage> images)
+      throws SQLException {
     if (!images.isEmpty()) {
-      add.bind(3, part.name()).bind(4, ChangeSetCodec.encode(images)).update();
+      bind(position, number, part, images).bind(5, "").bind(6, 0).bind(7, 0).updateOnce();
     }
   }
 
-  private void addEntries(Part part, List<Conflict> entries) throws SQLException {
+  private void addEntries(long position, long number, Part part, List<Conflict> entries)
+      throws SQLException {
     for (Conflict entry : entries) {
-      add.bind(5, entry.reason().name())
+      bind(position, number, part, entry.images())
+          .bind(5, entry.reason().name())
           .bind(6, entry.losingOrigin())
-          .bind(7, entry.winningOrigin());
-      add(part, entry.images());
+          .bind(7, entry.winningOrigin())
+          .updateOnce();
     }
+  }
+
+  private Query bind(long position, long number, Part part, List<RowImage> images) {
+    return add.bind(1, position)
+        .bind(2, number)
+        .bind(3, part.name())
+        .bind(4, ChangeSetCodec.encode(images));
   }
 
   Decision find(long position, long number) throws SQLException {

@@ -103,7 +103,7 @@ public final class FormerRows {
         .bind(3, images.contains(UNKNOWN) ? 1 : 0)
         .bind(4, hashes.append(']').toString())
         .bind(5, packed.array())
-        .update();
+        .updateOnce();
     hashes.setLength(0);
     images.clear();
     batchBytes = 0;

@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  * one there.
  */
 final class KeyHistories implements AutoCloseable {
+  /** While the average history is larger than this, so many bytes stay in memory. */
+  private static final long LARGE_BYTES = 64 << 10;
+
+  private static final long MAX_LARGE_BYTES = 4 << 20;
+
   private final long maxBytes;
 
   /** Roughly in the order of their newest change log rows. */
@@ -104,7 +109,8 @@ final class KeyHistories implements AutoCloseable {
 
   /** Moves the oldest to disk until the rest is within the limit. */
   void trim() throws SQLException {
-    while (bytes > maxBytes) {
+    // Large rows need the heap while they are applied, and cost little to read again.
+    while (bytes > maxBytes || (bytes > MAX_LARGE_BYTES && bytes > LARGE_BYTES * recent.size())) {
       if (overflow == null) {
         overflow = new Overflow();
       }
@@ -163,7 +169,7 @@ final class KeyHistories implements AutoCloseable {
           .bind(2, tables.indexOf(history.packedAs()))
           .bind(3, drops.size())
           .bind(4, history.encode())
-          .update();
+          .updateOnce();
       newest = Math.max(newest, history.newest());
     }
 

@@ -71,7 +71,7 @@ final class Outbox implements AutoCloseable {
                   .bind(2, afterSeq)
                   .bind(3, changes.base())
                   .bind(4, images)
-                  .update();
+                  .updateOnce();
             });
   }
 

@@ -7,12 +7,17 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.Slicer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * (docs/internals/merging.md#capture). Confined to one capture.
  */
 public final class RowEdits {
+  private static final Comparator<RowImage> BY_ROWID =
+      Comparator.comparingLong(row -> row.rowid().orElse(Long.MIN_VALUE));
+
   private final PendingVersions versions;
   private final MergePolicy policy;
   private final StoreOptions options;
@@ -56,14 +64,16 @@ public final class RowEdits {
    */
   List<RowImage> describe(LogView view, long afterSeq, List<RowImage> rows) throws SQLException {
     List<RowImage> described = new ArrayList<>(rows.size());
+    List<@Nullable KeyHistory> histories = new ArrayList<>(rows.size());
     boolean rekeyed = false;
     for (RowImage row : rows) {
       TrackedTable table = table(view, row);
+      KeyHistory history = table == null ? null : versions.get(table, row.keyHash());
+      histories.add(history);
       if (table == null) {
         described.add(row);
         continue;
       }
-      KeyHistory history = versions.get(table, row.keyHash());
       RowImage edited;
       if (row.resent()) {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
@@ -90,13 +100,38 @@ public final class RowEdits {
       KeyMoves moves = new KeyMoves(versions, afterSeq).read(view, this::earlier);
       described.replaceAll(row -> withNewKey(row, moves));
     }
-    for (RowImage row : described) {
-      KeyHistory history = versions.get(table(view, row), row.keyHash());
+    List<RowImage> sent = new ArrayList<>(rows.size());
+    Map<TableShape, RowImage> largestTransient = new LinkedHashMap<>();
+    for (int i = 0; i < rows.size(); i++) {
+      RowImage row = described.get(i);
+      KeyHistory history = histories.get(i);
+      if (history != null && isTransient(row, history, afterSeq)) {
+        largestTransient.merge(row.shape(), row, BinaryOperator.maxBy(BY_ROWID));
+      } else {
+        sent.add(row);
+      }
       if (history != null) {
         versions.sent(history, row);
       }
     }
-    return described;
+    sent.addAll(largestTransient.values());
+    return sent;
+  }
+
+  /**
+   * Whether a row was inserted and deleted again, so that no other node has to hear of it. Only the
+   * largest such key of a table is sent, because other nodes must not choose it again.
+   */
+  private boolean isTransient(RowImage row, KeyHistory history, long afterSeq) {
+    if (!row.isTransient()
+        || row.over()
+        || row.resent()
+        || !row.edit().newKey().isEmpty()
+        || history.resendsAfter(afterSeq)) {
+      return false;
+    }
+    RowImage before = row.edit().isPatch() ? row : before(row, history, List.of(), afterSeq);
+    return before != null && before.tombstone();
   }
 
   /** Null unless it merges. */

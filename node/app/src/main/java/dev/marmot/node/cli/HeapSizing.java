@@ -25,7 +25,7 @@ final class HeapSizing implements AutoCloseable {
   /** A heap that has grown by less since it was made small stays as it is. */
   private static final long WORTH_BYTES = 64 << 20;
 
-  private static final int FREE_PERCENT_AT_REST = 40;
+  private static final int FREE_PERCENT_AT_REST = 10;
   private static final int FREE_PERCENT_UNDER_LOAD = 80;
   private static final String LEAST_FREE = "MinHeapFreeRatio";
   private static final String MOST_FREE = "MaxHeapFreeRatio";

@@ -134,7 +134,7 @@ final class MigrateCommand extends PaneCommand {
     }
   }
 
-  /** The tool gets back what the launcher has changed: the umask, PATH and the locale. */
+  /** The tool gets back what the launcher has changed: the umask, PATH and other variables. */
   private int runTool() throws InterruptedException {
     List<String> line = new ArrayList<>();
     line.addAll(
@@ -145,7 +145,7 @@ final class MigrateCommand extends PaneCommand {
     Map<String, String> environment = tool.environment();
     Optional.ofNullable(environment.remove(ApplicationCommand.GIVEN_PATH))
         .ifPresent(path -> environment.put("PATH", path));
-    ApplicationCommand.restoreLocale(environment);
+    ApplicationCommand.restore(environment);
     try {
       return tool.start().waitFor();
     } catch (IOException e) {

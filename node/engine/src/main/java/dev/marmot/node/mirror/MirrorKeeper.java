@@ -96,6 +96,9 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /** The newest position that the applier has asked for. */
   private volatile long requested = -1;
 
+  /** The mirror's thread may apply one transaction after this position. */
+  private volatile long runsAheadOf = -1;
+
   /** Whether a copy of the file has lacked rows or history. Applying no rows, it gains neither. */
   private volatile boolean fileIsInexact;
 
@@ -561,6 +564,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   @Override
   public void runAhead() {
+    runsAheadOf = requested;
     uses.advanced();
   }
 
@@ -692,7 +696,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
           long echoes = decided > filePosition() ? decided - 1 : -1;
           applied[0] =
               now != null
-                  && (now.position() <= Math.max(requested, echoes) || uses.hasReaders())
+                  && (now.position() <= Math.max(runsAheadOf, echoes) || uses.hasReaders())
                   && apply(now);
         });
     return applied[0];

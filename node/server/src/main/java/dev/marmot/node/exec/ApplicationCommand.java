@@ -242,8 +242,14 @@ public final class ApplicationCommand {
         variables.getOrDefault("MARMOT_DATA_DIR", variables.getOrDefault("MARMOT_DB_PATH", "")));
   }
 
-  /** Gives an environment the locale back that the launcher has replaced. */
-  public static void restoreLocale(Map<String, String> environment) {
+  /**
+   * Gives an environment the locale and the limits of malloc back that the launcher has replaced.
+   */
+  public static void restore(Map<String, String> environment) {
+    if (environment.remove("MARMOT_MALLOC") != null) {
+      environment.remove("MALLOC_MMAP_THRESHOLD_");
+      environment.remove("MALLOC_TRIM_THRESHOLD_");
+    }
     String locale = environment.remove("MARMOT_LC_ALL");
     if (locale != null) {
       environment.compute("LC_ALL", (name, launchers) -> locale.isEmpty() ? null : locale);
@@ -252,7 +258,7 @@ public final class ApplicationCommand {
 
   /** Turns Marmot's environment into the application's. */
   void prepare(Map<String, String> environment, long term) {
-    restoreLocale(environment);
+    restore(environment);
     environment
         .keySet()
         .removeIf(

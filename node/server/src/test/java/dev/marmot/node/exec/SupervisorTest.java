@@ -130,6 +130,19 @@ class SupervisorTest {
   }
 
   @Test
+  void environment_hasOnlyTheOperatorsLimitsOfMalloc() {
+    Map<String, String> operators = new HashMap<>(Map.of("MALLOC_MMAP_THRESHOLD_", "1"));
+    Map<String, String> launchers = new HashMap<>(operators);
+    launchers.put("MARMOT_MALLOC", "1");
+
+    command("true", Duration.ofSeconds(1)).prepare(operators, 1);
+    command("true", Duration.ofSeconds(1)).prepare(launchers, 1);
+
+    assertThat(operators).containsKey("MALLOC_MMAP_THRESHOLD_");
+    assertThat(launchers).doesNotContainKey("MALLOC_MMAP_THRESHOLD_");
+  }
+
+  @Test
   void handover_waitsForItsStepAndForTheApplication() throws Exception {
     supervise(POLITE);
     access.become(WriterRole.PRIMARY, 1, true);

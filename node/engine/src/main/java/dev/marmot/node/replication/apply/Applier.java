@@ -440,14 +440,14 @@ public final class Applier {
       @Nullable PreparedMigration migration) {
     Batch batch;
     boolean keepsAside = store.outlook().keepsAside();
+    boolean onlyEchoes = migration == null && !keepsAside && echoes.needNoKeys(behind, writers);
+    List<OwnPart> read =
+        onlyEchoes && !behind.isEmpty() ? LargeApply.readOwn(behind.get(0), rules) : List.of();
     try (ApplyTransaction tx =
-        migration != null
-            ? migration.begin()
-            : echoes.needNoKeys(behind, writers) && !keepsAside
-                ? store.beginEchoes()
-                : store.begin()) {
+        migration != null ? migration.begin() : onlyEchoes ? store.beginEchoes() : store.begin()) {
       LargeApply large =
-          new LargeApply(migrations, observer, part -> echoes.acceptsPart(part, writers), rules);
+          new LargeApply(
+              migrations, observer, part -> echoes.acceptsPart(part, writers), read, rules);
       batch =
           new Batch(
               tx, new RowRules(tx, writers, self, store.state().file(), rules), writers, large);

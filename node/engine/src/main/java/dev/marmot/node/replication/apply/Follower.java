@@ -252,6 +252,16 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     target().deferrals().add(row, position);
   }
 
+  /** Has the next {@link #retry} write the shadowed rows whose keys are no longer pending. */
+  void uncoverSettled(long position) {
+    for (RowImage key : target().deferrals().shadowed()) {
+      ReplicaRow row = tx.row(key);
+      if (row.pending().isEmpty()) {
+        target().deferrals().add(row, position);
+      }
+    }
+  }
+
   /**
    * Call at the end of a transaction. Under a backlog, trying many keys after every few rows would
    * take quadratic time.

@@ -7,6 +7,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -17,11 +18,38 @@ import java.util.function.Predicate;
  * (docs/internals/protocol.md#large-transactions). Confined to the applier thread.
  *
  * @param echo whether a part is this node's own and changes no row
+ * @param read the first parts, as {@link #readOwn} gives them
  */
 record LargeApply(
-    Migrations migrations, Observer observer, Predicate<ChangeSet> echo, ProtocolRules rules) {
+    Migrations migrations,
+    Observer observer,
+    Predicate<ChangeSet> echo,
+    List<OwnPart> read,
+    ProtocolRules rules) {
   /** The keys of an entry are remembered up to so many times the writer window. */
   private static final int MOST_WINDOWS = 4;
+
+  /** Reads the parts of an own transaction before the write lock is taken, as far as it can. */
+  static List<OwnPart> readOwn(Plan.Entry entry, ProtocolRules rules) {
+    List<OwnPart> read = new ArrayList<>();
+    if (entry.actions().get(0) instanceof Action.ApplyParts action) {
+      long room = (long) MOST_WINDOWS * rules.windowKeys();
+      for (int slot = 0; slot == read.size() && slot < action.parts().size(); slot++) {
+        ChangeSet part = next(action, slot);
+        room -= part.rows().size();
+        OwnPart.of(part, entry.index(), slot, room >= 0).ifPresent(read::add);
+      }
+    }
+    return read;
+  }
+
+  private static ChangeSet next(Action.ApplyParts action, int slot) {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException(
+          "cannot finish a large transaction: the node stops; it is applied after the next start");
+    }
+    return action.parts().get(slot).get();
+  }
 
   /**
    * @param applied is told of each part
@@ -36,20 +64,24 @@ record LargeApply(
     long room = (long) MOST_WINDOWS * rules.windowKeys();
     boolean echoes = true;
     for (int slot = 0; slot < action.parts().size(); slot++) {
-      if (Thread.currentThread().isInterrupted()) {
-        throw new CancellationException(
-            "cannot finish a large transaction: the node stops; it is applied after the next start");
+      OwnPart own = echoes && slot < read.size() ? read.get(slot) : null;
+      if (own != null && (writers.hasUnseen(own.largest()) || !echo.test(own.largest()))) {
+        own = null;
       }
-      ChangeSet part = action.parts().get(slot).get();
-      migrations.note(part, position);
+      ChangeSet part = own == null ? next(action, slot) : own.counted();
+      migrations.note(own == null ? part : own.largest(), position);
       room -= part.rows().size();
       rowRules.rememberWriters(room >= 0);
-      echoes = echoes && echo.test(part);
+      echoes = own != null || (echoes && echo.test(part));
       Placed placed = new Placed(part, List.of());
       if (echoes) {
         new Phases(tx, writers).advance(part);
         tx.settleUpTo(part.maxSeq());
-        rowRules.echo(part, position, slot, false);
+        if (own == null) {
+          rowRules.echo(part, position, slot, false);
+        } else {
+          rowRules.echo(own);
+        }
       } else {
         placed = rowRules.apply(part, position, slot);
         observer.removing(rowRules.removed());

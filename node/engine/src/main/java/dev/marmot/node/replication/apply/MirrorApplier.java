@@ -138,7 +138,8 @@ public final class MirrorApplier {
             tx,
             rules,
             window,
-            new LargeApply(migrations, new Applier.Observer() {}, part -> false, protocol));
+            new LargeApply(
+                migrations, new Applier.Observer() {}, part -> false, List.of(), protocol));
     for (Plan.Entry entry : entries) {
       Optional<ChangeSet> changes = newest(entry);
       mirror.begin(

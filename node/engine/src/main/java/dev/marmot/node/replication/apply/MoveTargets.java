@@ -27,7 +27,7 @@ record MoveTargets(
   private static final long RESERVED = 1;
 
   /** Keys in a reserved range. Its ends are multiples of this. */
-  private static final long RANGE = 50_000_000;
+  static final long RANGE = 50_000_000;
 
   /** A node can choose so many keys that are not ordered yet before it meets a reserved range. */
   private static final long GAP = 100_000_000;
@@ -39,7 +39,7 @@ record MoveTargets(
   private static final long PAUSE = 1_000;
 
   /** Above this key there is no room for a range. */
-  private static final long LAST = 1L << 60;
+  static final long LAST = 1L << 60;
 
   /**
    * The new keys, in the order of the rows.

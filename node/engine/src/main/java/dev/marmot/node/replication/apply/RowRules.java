@@ -66,14 +66,24 @@ public final class RowRules {
    * @param keepsAside whether rows may be hidden or skipped here
    */
   void echo(ChangeSet changes, long position, int slot, boolean keepsAside) {
-    new MoveTargets(tx, inserted, rules, changes).closeEntered();
-    inserted.add(changes);
-    changes.rows().forEach(image -> tx.keyUsed(image, true));
-    forgetSeenMoves(changes);
     if (keepsAside) {
       changes.rows().forEach(image -> forget(tx.row(image.keyOnly())));
     }
     addWriters(changes, changes.rows(), position, slot);
+    noteEcho(changes);
+  }
+
+  /** The same while no row is hidden or skipped. */
+  void echo(OwnPart part) {
+    part.writers().forEach(this::addWriter);
+    noteEcho(part.largest());
+  }
+
+  private void noteEcho(ChangeSet changes) {
+    new MoveTargets(tx, inserted, rules, changes).closeEntered();
+    inserted.add(changes);
+    changes.rows().forEach(image -> tx.keyUsed(image, true));
+    forgetSeenMoves(changes);
     tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
   }
 
@@ -144,7 +154,7 @@ public final class RowRules {
     return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(row)).toList();
   }
 
-  private static boolean isBareTombstone(RowImage row) {
+  static boolean isBareTombstone(RowImage row) {
     return row.tombstone() && row.edit().kind() == Edit.Kind.NONE;
   }
 
@@ -195,6 +205,11 @@ public final class RowRules {
     decided.writers(slot).forEach(this::addWriter);
     whole.write();
     decided.follow(self);
+    if (own && changes.rows().stream().anyMatch(RowImage::isTransient)) {
+      // Keys that the capture has left out are settled, too.
+      tx.settleUpTo(changes.maxSeq());
+      tx.merging().ifPresent(it -> new Follower(tx, window, self).uncoverSettled(position));
+    }
     tx.forEachWaiting(changes.origin(), kept::retry);
     removed = whole.removed();
     applied += changes.rows().size();

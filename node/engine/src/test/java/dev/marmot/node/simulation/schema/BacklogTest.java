@@ -1,0 +1,92 @@
+package dev.marmot.node.simulation.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a backlog of many change sets costs the other nodes and its origin. */
+final class BacklogTest {
+  private static final int ROWS = 20 * MigratingNode.MANY_ROWS;
+
+  private static final String SERIES =
+      "WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT %d) ".formatted(ROWS);
+
+  @TempDir Path directory;
+
+  private MergingCluster cluster(String key) throws SQLException {
+    return new MergingCluster(
+        directory,
+        "CREATE TABLE job(%s, payload); CREATE TABLE note(id INTEGER PRIMARY KEY, body)"
+            .formatted(key),
+        new Random(1),
+        node -> node.withKeyBlocks().withWholeTransactions().merging(true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "id TEXT PRIMARY KEY DEFAULT (hex(randomblob(16)))",
+        "id INTEGER PRIMARY KEY AUTOINCREMENT",
+        "keyless"
+      })
+  void rowsThatWereInsertedAndDeletedAgain_areNotSent(String key) throws SQLException {
+    try (MergingCluster cluster = cluster(key)) {
+      cluster.node(1).kill();
+      Shop.execute(
+          cluster.file(1),
+          "INSERT INTO note(body) VALUES('first');"
+              + SERIES
+              + "INSERT INTO job(payload) SELECT i FROM n; DELETE FROM job WHERE payload<>7");
+
+      cluster.rest();
+
+      assertThat(cluster.converged(List.of("job", "note"))).hasSize(2);
+      assertThat(cluster.node(2).applier().rows()).isLessThan(ROWS / 20);
+    }
+  }
+
+  @Test
+  void keysOfSuchRows_areNotChosenAgain() throws SQLException {
+    try (MergingCluster cluster = cluster("id INTEGER PRIMARY KEY AUTOINCREMENT")) {
+      Shop.execute(cluster.file(3), SERIES + "INSERT INTO job(payload) SELECT i FROM n");
+      String largest = Shop.read(cluster.file(3), "SELECT max(id) FROM job").get(0).get(0);
+      Shop.execute(cluster.file(3), "DELETE FROM job");
+      cluster.rest();
+
+      Shop.execute(cluster.file(1), "INSERT INTO job(payload) VALUES(1)");
+
+      assertThat(Shop.read(cluster.file(1), "SELECT id>%s FROM job".formatted(largest)))
+          .containsExactly(List.of("1"));
+    }
+  }
+
+  /** The origin reads only the largest keys of its parts under the write lock. */
+  @Test
+  void originOfALargeTransaction_remembersWhatTheOthersDo() throws SQLException {
+    try (MergingCluster cluster = cluster("id INTEGER PRIMARY KEY")) {
+      Shop.execute(
+          cluster.file(1),
+          "BEGIN;"
+              + SERIES
+              + "INSERT INTO job(payload) SELECT i FROM n; INSERT INTO note(body) SELECT 1 FROM job;"
+              + "INSERT INTO note VALUES(7000000000, 'far'); COMMIT");
+
+      cluster.rest();
+
+      for (String table : List.of("writers", "moved")) {
+        String all = "SELECT * FROM __marmot_" + table;
+        assertThat(Shop.read(cluster.file(1), all))
+            .isNotEmpty()
+            .containsExactlyInAnyOrderElementsOf(Shop.read(cluster.file(2), all));
+      }
+      assertThat(cluster.node(1).applier().rows()).isEqualTo(2 * ROWS + 1);
+    }
+  }
+}
