@@ -5,13 +5,13 @@ import sys
 
 from .. import command
 from . import (answers, busy, directory, disk, distance, durable, feed, join, large, manual, merging, modes, pause,
-               pure, recovery, restore, scale, schema, search, speed, sweeps, tables, unchanged)
+               pure, recovery, restore, scale, schema, search, speed, sweeps, tables, transaction, unchanged)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
                 "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
                 "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory,
-                "recovery": recovery, "manual": manual}
+                "recovery": recovery, "transaction": transaction, "manual": manual}
 
 
 def measurement(name):
@@ -38,7 +38,8 @@ Measures clusters on this machine and prints the figures with their targets.
   modes  latency, throughput, CPU time and memory, with default options and with one primary (Linux)
   durable writes and reads of a small web application behind the proxy (Linux)
   directory what each kind of change costs with --data-dir (Linux; needs 10 GiB times --scale)
-  large  one transaction of a million rows into a table with four indexes, under load
+  transaction one transaction of a million rows into a table with four indexes, against a plain file (Linux)
+  large  the same with `--large-transactions split`, under load
   join   a node without a file joins a cluster with a database of 1 GiB, under load
   disk   ten minutes of load with a short Raft log; a node is away for eight of them
   pause  the leader of a log is killed, hangs, loses its network, or its power: how long replication stands still
@@ -64,7 +65,8 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--rows", type=int, default=100_000,
                       help="speed, modes, merging: rows of a bulk load (%(default)s)")
     made.add_argument("--commits", type=int, default=300, help="speed, modes, merging: one-row commits (%(default)s)")
-    made.add_argument("--large-rows", type=int, default=1_000_000, help="large: rows of the transaction (%(default)s)")
+    made.add_argument("--large-rows", type=int, default=1_000_000,
+                      help="transaction, large: rows of the transaction (%(default)s)")
     made.add_argument("--schema-rows", type=int, default=1_000_000, help="schema: rows of the table (%(default)s)")
     made.add_argument("--without", action="append", default=[], choices=schema.CHANGES, metavar="CHANGE",
                       help=f"schema: leave out one of {', '.join(schema.CHANGES)}")
@@ -79,8 +81,8 @@ Exit code 0: measured, whether or not the targets are met.""")
     made.add_argument("--mib", type=int, default=1024, help="join, restore: size of the database (%(default)s)")
     made.add_argument("--minutes", type=float, default=10, help="disk: how long the load lasts (%(default)s)")
     made.add_argument("--rounds", type=int, default=1,
-                      help="pause: how often each leader falls silent; modes, durable, --against: runs of each cluster"
-                           " (%(default)s)")
+                      help="pause: how often each leader falls silent; modes, durable, transaction, --against: runs of"
+                           " each cluster (%(default)s)")
     made.add_argument("--transactions", type=int, default=1000,
                       help="busy: for each rate, ten times as many alone (%(default)s)")
     made.add_argument("--rate", type=float, default=1,
@@ -95,8 +97,8 @@ Exit code 0: measured, whether or not the targets are met.""")
         made.error("--against needs the measurement modes, durable, schema or merging, and at least one round")
     if modes in options.what and (min(options.rounds, options.rows) < 1 or options.commits < 3):
         made.error("modes needs at least one round, one row and three commits")
-    if durable in options.what and options.rounds < 1:
-        made.error("durable needs at least one round")
+    if {durable, transaction} & set(options.what) and options.rounds < 1:
+        made.error("durable and transaction need at least one round")
     if merging in options.what and not options.against:
         made.error("merging needs --against")
     if "ADD COLUMN" in options.without and "a rebuild" not in options.without and options.against:

@@ -6,8 +6,9 @@ import subprocess
 from ..node import SCRIPTS
 
 COMMANDS = (
-    "measure modes --postgres --rounds 3 --rows 50000",
-    "marmot bench hooks large failover",
+    "measure modes --postgres --rounds 5 --rows 50000",
+    "measure transaction --rounds 5 --large-rows 300000",
+    "marmot bench hooks failover",
     "measure busy --transactions 300",
     "measure pause",
     "measure recovery",

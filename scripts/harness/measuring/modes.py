@@ -68,11 +68,12 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
     return list(dict(arrivals).values())  # Keeps the later of each row's two arrivals.
 
 
-def _cpu_per_commit(nodes: Sequence[Node], commits: int) -> float:
-    """Milliseconds, at half the usual rate."""
-    before = cpu_seconds(nodes)
+def _cpu_per_commit(nodes: Sequence[Node], commits: int) -> Figures:
+    """At half the usual rate."""
+    groups = {"CPU time per commit and node, ms": nodes, "CPU time per commit and receiver, ms": nodes[1:]}
+    before = {name: cpu_seconds(group) for name, group in groups.items()}
     _commit_at_random(nodes[0].db, 0, multiprocessing.Event(), commits, COMMITS_PER_SECOND / 2)
-    return 1000 * (cpu_seconds(nodes) - before) / commits
+    return {name: 1000 * (cpu_seconds(group) - before[name]) / commits for name, group in groups.items()}
 
 
 def _percentiles(name: str, samples: list[float]) -> Figures:
@@ -115,7 +116,7 @@ def _loads(members: Sequence[Member], options: argparse.Namespace) -> Figures:
     nodes = [member for member in members if isinstance(member, Node)]
     figures = _percentiles("latency, one writer", _latencies(members, members[:1], options.commits))
     if nodes:
-        figures["CPU time per commit and node, ms"] = _cpu_per_commit(nodes, options.commits // 2)
+        figures |= _cpu_per_commit(nodes, options.commits // 2)
     writers: Sequence[Member] = nodes
     if not nodes or PRIMARY in nodes[0].options:
         writers = [Server(members[0].db, number) for number in (1, 2, 3)]
@@ -151,7 +152,8 @@ def _idle(nodes: list[Node]) -> Figures:
     cpu_before = cpu_seconds(nodes)
     time.sleep(CPU_SAMPLE_SECONDS)
     return {"idle CPU per node, % of a core": 100 * (cpu_seconds(nodes) - cpu_before) / CPU_SAMPLE_SECONDS,
-            "idle memory of the largest node, MiB": max(node.memory() for node in nodes)}
+            "idle memory of the largest node, MiB": max(node.memory() for node in nodes),
+            "the same without mapped files, MiB": max(node.memory("RssAnon") for node in nodes)}
 
 
 def _restart(nodes: list[Node]) -> Figures:
