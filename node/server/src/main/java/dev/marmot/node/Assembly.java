@@ -153,9 +153,7 @@ final class Assembly {
     RaftNode raft =
         openRaft(new ProtocolSettings(config, prepared).raft(directory, handlers), replicator);
     NodeMirror mirror =
-        parts.add(
-            new NodeMirror(
-                config, identity.getCluster(), directory.raftLogs(), store, replicator, raft));
+        parts.add(new NodeMirror(config, identity.getCluster(), store, replicator, raft));
     mirror.onFence(readings.coverMirror(mirror::distrust));
     parts.add(replicator); // ends before the logs that it reads and proposes to
     Feed feed = parts.add(new Feed(config, store, mirror, raft, dealer, saver(replicator)));

@@ -3,6 +3,7 @@ package dev.marmot.node.feed;
 import dev.marmot.node.config.FeedConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.format.ClusterFormat;
+import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.node.mirror.MirrorKeeper;
 import dev.marmot.node.mirror.MirrorUses;
@@ -58,7 +59,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   public NodeMirror(
       NodeConfig config,
       String cluster,
-      Path raftLogs,
       SqliteReplicaStore store,
       Replicator replicator,
       RaftNode raft)
@@ -78,7 +78,8 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
             this,
             ProtocolRules.ALL);
     if (keeper.isBehindFile()) {
-      try (StoredLogs stored = StoredLogs.open(raftLogs, cluster)) {
+      try (StoredLogs stored =
+          StoredLogs.open(NodeDirectory.raftLogs(config.raft().directory()), cluster)) {
         keeper.replay(stored);
       } catch (IOException | RuntimeException e) {
         keeper.close();

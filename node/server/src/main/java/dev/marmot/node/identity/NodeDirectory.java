@@ -241,7 +241,12 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** Where the raft logs live. */
   public Path raftLogs() {
-    return path.resolve("raft");
+    return raftLogs(path);
+  }
+
+  /** The same for the node with this directory. */
+  public static Path raftLogs(Path directory) {
+    return directory.resolve("raft");
   }
 
   public Path path() {

@@ -275,8 +275,9 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
-    if (flight.awaitsParts() && !schemaChanges(captured.get()).isEmpty()) {
-      yieldTo(schemaChanges(captured.get()), now);
+    List<SchemaPart> migration = flight.awaitsParts() ? schemaChanges(captured.get()) : List.of();
+    if (!migration.isEmpty()) {
+      yieldTo(migration, now);
       return false; // it is captured again
     }
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);

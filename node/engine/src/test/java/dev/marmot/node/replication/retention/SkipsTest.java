@@ -16,6 +16,7 @@ import dev.marmot.raft.LogId;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,18 @@ class SkipsTest {
     skips.step(logs);
     assertThat(allowed).isCompletedWithValue(REACHED);
     assertThat(skips.needed()).isEqualTo(-1);
+  }
+
+  @Test
+  void mirrorNeedsTheEntries_waitsForIt() {
+    AtomicBoolean caughtUp = new AtomicBoolean();
+    skips = new Skips(side.store, position -> caughtUp.get(), ProtocolRules.ALL);
+    CompletableFuture<Floor> allowed = behind(SHARD, REACHED);
+    skips.step(logs);
+    assertThat(allowed).isNotDone();
+    caughtUp.set(true);
+    skips.step(logs);
+    assertThat(allowed).isCompletedWithValue(REACHED);
   }
 
   @Test

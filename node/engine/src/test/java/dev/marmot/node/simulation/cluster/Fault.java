@@ -24,6 +24,9 @@ enum Fault {
   ELECTION,
   /** Proposals and replies are lost, repeated and reordered. */
   LOSSY_NETWORK,
+  /**
+   * The Raft logs sync late, snapshots take longer, and node 1's mirror thread runs only at rest.
+   */
   SLOW_DISKS,
   /** The logs keep nothing for lagging nodes, which then need snapshots. */
   COMPACTION,

@@ -144,7 +144,9 @@ final class Simulator implements AutoCloseable {
       case 12 -> process.applier.settle();
       case 13 -> {
         server.time.runBackground();
-        process.followLog(server.time.millis() % 2 == 0);
+        if (!hasSlowMirror(server)) {
+          process.followLog(server.time.millis() % 2 == 0);
+        }
       }
       case 14 -> fetchSnapshot(server);
       default -> {
@@ -152,6 +154,10 @@ final class Simulator implements AutoCloseable {
         peer(server).ifPresent(other -> process.learnFrom(other.process()));
       }
     }
+  }
+
+  private boolean hasSlowMirror(SqliteServer server) {
+    return server.id == 1 && faults.contains(Fault.SLOW_DISKS);
   }
 
   private void disturb(SqliteServer server) {
@@ -239,7 +245,8 @@ final class Simulator implements AutoCloseable {
                 it ->
                     it.position() >= needed.orElse(Long.MAX_VALUE)
                         && !it.applier.fencing().isDue());
-    Optional<Snapshot> snapshot = donor.flatMap(SqliteProcess::donate);
+    boolean slow = faults.contains(Fault.SLOW_DISKS) && random.nextBoolean();
+    Optional<Snapshot> snapshot = donor.filter(it -> !slow).flatMap(SqliteProcess::donate);
     process.skips.donorWaits(donor.isPresent() && snapshot.isEmpty() ? donor.get().position() : -1);
     boolean rollback = process.applier.fencing().isDue();
     if (snapshot.isPresent() && process.install(snapshot.get())) {
@@ -285,7 +292,9 @@ final class Simulator implements AutoCloseable {
       applications.read(server.id);
     }
     server.confirm();
-    process.followLog(true);
+    if (!hasSlowMirror(server) || process.isIdleAt(raft.position())) {
+      process.followLog(true);
+    }
     fetchSnapshot(server);
     roles.step(server);
   }

@@ -83,17 +83,7 @@ final class SqliteProcess implements AutoCloseable {
     chunks = new ChunkIndex(store::state, rules);
     skips = new Skips(watched, this::allowsSkip, rules);
     logs = server.raft.start(chunks, skips, random);
-    mirror =
-        new MirrorKeeper(
-            store,
-            logs,
-            chunks,
-            MirrorFiles.of(Path.of(server.file + ".mirror"), "", server.file, store),
-            new MirrorUses() {},
-            rules);
-    if (mirror.isBehindFile()) {
-      mirror.replay(server.raft.stored());
-    }
+    mirror = openMirror(server);
     EpochCounter epochs = server.raft.epochs();
     OrderedLogs checked =
         new WatchedLogs(
@@ -128,6 +118,22 @@ final class SqliteProcess implements AutoCloseable {
             skips,
             new LogMaintenance.Options(Duration.ofMinutes(2), server.raft::leadsOrderLog, rules));
     origin.open();
+  }
+
+  private MirrorKeeper openMirror(SqliteServer server) {
+    MirrorKeeper keeper =
+        new MirrorKeeper(
+            store,
+            logs,
+            chunks,
+            MirrorFiles.of(Path.of(server.file + ".mirror"), "", server.file, store),
+            new MirrorUses() {},
+            rules);
+    if (keeper.isBehindFile()) {
+      keeper.replay(server.raft.stored());
+    }
+    assertThat(keeper.isBehindFile()).as("the mirror of n%d lags after a start", id).isFalse();
+    return keeper;
   }
 
   private boolean allowsSkip(long position) {
@@ -273,6 +279,15 @@ final class SqliteProcess implements AutoCloseable {
   /** Whether everything in the file is in the order log, and applied here. */
   boolean hasSentAll() {
     return store.schema().settled() && store.newestSeq() <= applier.state().newestOwnSeq();
+  }
+
+  /** After a power loss, the logs must still lead from the mirror to the file. */
+  void checkMirrorCanCatchUp() {
+    if (store.policy().needsMirror()) {
+      assertThat(mirror.syncedPosition().orElse(Long.MAX_VALUE))
+          .as("the durable position of the mirror of n%d", id)
+          .isGreaterThanOrEqualTo(Math.min(store.state().position(), Floors.needed(logs)));
+    }
   }
 
   /** Call while the cluster is idle. */

@@ -121,6 +121,7 @@ final class SqliteServer implements Interrupted.Listener {
     try {
       step.accept(process);
       keepSyncedMirror();
+      process.checkMirrorCanCatchUp();
       joining &= !process.isReady();
       if (process.position() != before) {
         note("is at " + process.position());

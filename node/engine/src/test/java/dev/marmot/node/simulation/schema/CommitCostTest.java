@@ -68,6 +68,8 @@ final class CommitCostTest {
     nodes.forEach(MigratingNode::catchUp);
     application = new SqlFile(directory.resolve("n1.db"));
     var unused = replicate("INSERT INTO t(n) VALUES(0)");
+    nodes.forEach(CommitCostTest::followFile);
+    nodes.get(0).send(now += 10);
   }
 
   @AfterEach
@@ -93,6 +95,11 @@ final class CommitCostTest {
     return new Statements(capture / COMMITS, ownApply / COMMITS, apply / COMMITS);
   }
 
+  /** What the mirror's thread does once a second. */
+  private static void followFile(MigratingNode node) {
+    node.mirror().maintain(node.store()::sync);
+  }
+
   private static long statements(Runnable step) {
     long before = StatementCount.ofThisThread();
     step.run();
@@ -101,12 +108,13 @@ final class CommitCostTest {
 
   @Test
   void insert_staysBelowItsCeilingOfStatements() throws SQLException {
-    replicate("INSERT INTO t(n) VALUES(0)").assertAtMost(42, 65);
+    replicate("INSERT INTO t(n) VALUES(0)").assertAtMost(42, 37);
+    assertThat(statements(() -> followFile(nodes.get(1))) / COMMITS).isBetween(1L, 4L);
   }
 
   @Test
   void update_staysBelowItsCeilingOfStatements() throws SQLException {
-    replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)").assertAtMost(41, 61);
+    replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)").assertAtMost(41, 35);
   }
 
   @Test
