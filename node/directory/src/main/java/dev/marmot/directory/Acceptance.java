@@ -22,6 +22,9 @@ final class Acceptance {
       next.setCuts(state.getCuts() + 1)
           .setWriter(item.getCut().getNode())
           .setSeeding(item.getCut().getSeeding());
+      if (item.getCut().getStaged()) {
+        next.setLastStaged(state.getPosition() + 1);
+      }
       if (item.getCut().hasTop()) {
         next.setTop(item.getCut().getTop());
       }

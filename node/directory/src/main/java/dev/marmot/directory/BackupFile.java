@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.proto.v1.FileBlock;
 import dev.marmot.proto.v1.FileChange;
 import dev.marmot.proto.v1.FileEntry;
 import dev.marmot.proto.v1.FileOwner;
@@ -266,9 +267,17 @@ public final class BackupFile implements AutoCloseable {
       remove(id);
     } else {
       truncate(id, FileBlocks.count(entry));
-      change
-          .getBlocksList()
-          .forEach(block -> put(id, block.getNumber(), FileBlocks.hash(block), block.getData()));
+      change.getBlocksList().forEach(block -> put(id, block));
+    }
+  }
+
+  private void put(long id, FileBlock block) {
+    ByteString hash = FileBlocks.hash(block);
+    if (block.getData().isEmpty() && !hash.equals(FileBlocks.ZEROS_HASH)) {
+      sql.update("DELETE FROM block WHERE entry = ? AND number = ?", id, block.getNumber());
+      sql.update("REPLACE INTO missing VALUES(?, ?, ?)", id, block.getNumber(), hash);
+    } else {
+      put(id, block.getNumber(), hash, block.getData());
     }
   }
 

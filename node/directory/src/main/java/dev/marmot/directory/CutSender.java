@@ -14,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -21,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Proposes the pieces of one cut to the shards, and then its record to the order log. */
+/**
+ * Proposes the pieces of one cut to the shards, and then its record to the order log. It first
+ * tries to have the blocks of large files staged.
+ */
 final class CutSender {
   private static final Logger log = LoggerFactory.getLogger(CutSender.class);
   private static final int IN_FLIGHT = 8;
@@ -32,7 +36,10 @@ final class CutSender {
 
   private final ReplicaParts parts;
   private final Cut.Builder cut;
-  private final @Nullable PieceSpool pieces;
+  private final PieceWriter hashes;
+  private @Nullable PieceSpool pieces;
+  private @Nullable StagingSender staging;
+  private boolean metSlowStandby;
   private final Deque<Integer> unsent = new ArrayDeque<>();
   private final Map<Integer, Proposal> inFlight = new HashMap<>();
   private final Map<Integer, Map.Entry<Integer, LogPosition>> lastInShard = new HashMap<>();
@@ -43,7 +50,7 @@ final class CutSender {
   private record Proposal(int shard, CompletableFuture<LogPosition> result) {}
 
   CutSender(
-      ReplicaParts parts, PieceWriter written, Optional<FileEntry> top, long id, boolean seeding)
+      ReplicaParts parts, CutWriter written, Optional<FileEntry> top, long id, boolean seeding)
       throws IOException {
     DirectoryState state = parts.manifest().state();
     this.parts = parts;
@@ -57,16 +64,49 @@ final class CutSender {
             .setSeeding(seeding);
     top.ifPresent(cut::setTop);
     this.turn = Math.floorMod(state.getCuts(), Short.MAX_VALUE);
+    this.hashes = written.hashes();
+    if (written.stagedBytes() > 0 && parts.host().isMajority(parts.host().otherServers())) {
+      this.pieces = written.pieces().finish();
+      this.staging = new StagingSender(parts, pieces, hashes, written.stagedBytes());
+    } else {
+      enqueue(written.pieces());
+    }
+  }
+
+  private void enqueue(PieceWriter written) throws IOException {
     if (written.isOnePiece()) {
-      this.pieces = null;
       cut.setInlinePiece(written.take());
     } else {
-      this.pieces = written.finish();
-      for (int piece = 0; piece < pieces.size(); piece++) {
-        unsent.add(piece);
-        cut.addPiecesBuilder();
-      }
+      enqueue(written.finish());
     }
+  }
+
+  private void enqueue(PieceSpool spool) {
+    pieces = spool;
+    for (int piece = 0; piece < spool.size(); piece++) {
+      unsent.add(piece);
+      cut.addPiecesBuilder();
+    }
+  }
+
+  /** Returns whether the pieces can be proposed. */
+  private boolean stage(StagingSender sender) throws IOException {
+    StagingSender.Outcome outcome = sender.step();
+    if (outcome == StagingSender.Outcome.PENDING) {
+      return false;
+    } else if (outcome == StagingSender.Outcome.STAGED) {
+      cut.setStaged(true);
+      enqueue(hashes);
+    } else {
+      metSlowStandby = outcome == StagingSender.Outcome.TOO_SLOW;
+      enqueue(Objects.requireNonNull(pieces));
+    }
+    staging = null;
+    return true;
+  }
+
+  boolean metSlowStandby() {
+    return metSlowStandby;
   }
 
   long id() {
@@ -75,6 +115,9 @@ final class CutSender {
 
   /** Repeats what has failed: a second copy of a piece or of the record has no effect. */
   void step() throws IOException {
+    if (staging != null && !stage(staging)) {
+      return;
+    }
     inFlight.entrySet().removeIf(one -> isOver(one.getKey(), one.getValue()));
     if (record != null && hasFailed(record)) {
       record = null;

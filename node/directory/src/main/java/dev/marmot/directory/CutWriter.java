@@ -8,6 +8,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** A cut that is being made. Its changes enter the manifest in one open transaction. */
 final class CutWriter implements Closeable {
@@ -16,6 +17,17 @@ final class CutWriter implements Closeable {
 
   private final Manifest manifest;
   private final PieceWriter pieces;
+
+  /** The same cut without its staged blocks. */
+  private final PieceWriter hashes;
+
+  private final long largeBytes;
+
+  /** Plus the id of a row, it names that row's staged file. Empty if none may be staged. */
+  private final OptionalLong stagedBase;
+
+  private boolean inLargeFile;
+  private long stagedBytes;
   private boolean removedDatabase;
   private long largestId;
 
@@ -26,9 +38,12 @@ final class CutWriter implements Closeable {
   /** For the new path of each detached file, the number of its rename. */
   private final Map<String, Integer> detached = new HashMap<>();
 
-  CutWriter(ReplicaParts parts) {
+  CutWriter(ReplicaParts parts, OptionalLong stagedBase) {
     this.manifest = parts.manifest();
     this.pieces = new PieceWriter(parts.options().home().resolve("cut"));
+    this.hashes = new PieceWriter(parts.options().home().resolve("cut-hashes"));
+    this.largeBytes = parts.options().largeBytes();
+    this.stagedBase = stagedBase;
   }
 
   /** Removes a file, but keeps its blocks for another path. */
@@ -61,6 +76,7 @@ final class CutWriter implements Closeable {
     if (entry.getKind() == FileEntry.Kind.REMOVED && !removedDatabase) {
       removedDatabase = manifest.has(FileEntry.Kind.DATABASE);
     }
+    inLargeFile = entry.getKind() == FileEntry.Kind.FILE && entry.getLength() >= largeBytes;
     pieces.add(entry);
     long id = manifest.capture(entry);
     largestId = Math.max(largestId, id);
@@ -76,6 +92,10 @@ final class CutWriter implements Closeable {
       lacksData |= fetched;
     } else {
       block.setData(UnsafeByteOperations.unsafeWrap(data.toByteArray()));
+      if (inLargeFile && stagedBase.isPresent()) {
+        block.setHash(hash).setStagedFile(stagedBase.getAsLong() + id);
+        stagedBytes += data.size();
+      }
     }
     pieces.add(block.build());
     blocks++;
@@ -118,8 +138,19 @@ final class CutWriter implements Closeable {
     return pieces;
   }
 
+  /** The bytes to stage; 0 if they are too few to pay for writing the cut again. */
+  long stagedBytes() {
+    return stagedBytes >= Math.max(largeBytes, pieces.bytes() / 2) ? stagedBytes : 0;
+  }
+
+  PieceWriter hashes() {
+    return hashes;
+  }
+
   @Override
   public void close() throws IOException {
-    pieces.close();
+    try (hashes) {
+      pieces.close();
+    }
   }
 }

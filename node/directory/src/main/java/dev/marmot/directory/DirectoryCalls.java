@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.DirectoryComparison;
 import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.ManifestReply;
 import dev.marmot.proto.v1.ManifestRequest;
+import dev.marmot.proto.v1.StageRequest;
 import dev.marmot.raft.PeerMethod;
 import java.time.Duration;
 
@@ -18,6 +19,8 @@ final class DirectoryCalls {
   static final PeerMethod<DirectoryBlocksRequest, DirectoryBlocksReply> BLOCKS =
       new PeerMethod<>(
           "directory-blocks", DirectoryBlocksRequest.parser(), DirectoryBlocksReply.parser());
+  static final PeerMethod<StageRequest, Empty> STAGE =
+      new PeerMethod<>("directory-stage", StageRequest.parser(), Empty.parser());
   static final PeerMethod<ManifestRequest, ManifestReply> MANIFEST =
       new PeerMethod<>("directory-manifest", ManifestRequest.parser(), ManifestReply.parser());
   static final PeerMethod<Empty, DirectoryCheck> VERIFY =

@@ -12,6 +12,12 @@ public interface DirectoryHost {
   /** The other members that have a directory. */
   List<Integer> otherServers();
 
+  /** Whether these nodes are a majority of the voters. */
+  boolean isMajority(List<Integer> nodes);
+
+  /** Whether the cluster's format has staged blocks, and this node has no snapshot store. */
+  boolean allowsStaging();
+
   PeerMethod.Callee to(int node);
 
   /** While it does, no file is repaired. */

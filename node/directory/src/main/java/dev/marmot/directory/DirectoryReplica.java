@@ -10,6 +10,7 @@ import dev.marmot.proto.v1.DirectoryComparison;
 import dev.marmot.proto.v1.DirectoryReport;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.DirectoryStatus;
+import dev.marmot.proto.v1.StageRequest;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
@@ -133,6 +134,7 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     return Map.ofEntries(
         DirectoryCalls.REPORT.atOnce(request -> report),
         DirectoryCalls.BLOCKS.by(this::blocks),
+        DirectoryCalls.STAGE.by(request -> ask(() -> stage(request))),
         DirectoryCalls.MANIFEST.by(
             request -> ask(() -> Objects.requireNonNull(export).give(request))),
         DirectoryCalls.COMPARE.by(
@@ -169,9 +171,16 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
     return ask(() -> BlockFetcher.give(tree, request));
   }
 
-  /** The lowest position after which {@link #cutsAfter} can read. Call once it has started. */
+  private Empty stage(StageRequest request) throws IOException {
+    Objects.requireNonNull(roles).stage(request);
+    return Empty.getDefaultInstance();
+  }
+
+  /** The lowest position after which {@link #cutsAfter} reads all blocks. Call once started. */
   public long oldestPosition() {
-    return retention.needed(Objects.requireNonNull(host).logs());
+    long logged = retention.needed(Objects.requireNonNull(host).logs());
+    long staged = view.state().getLastStaged();
+    return staged == 0 ? logged : Math.max(logged, staged);
   }
 
   /** Call once it has started. */
@@ -266,8 +275,9 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
               formerlyExcluded,
               counts,
               missed,
+              retention,
               wake);
-      roles = new Roles(parts, aside, retention);
+      roles = new Roles(parts, aside);
       export = new ManifestExport(parts);
     }
     try {

@@ -33,5 +33,7 @@ public enum DirectoryRule {
   /** A transaction with an encrypted journal has all pages compared. */
   ENCRYPTED_JOURNALS,
   /** The first primary serves only when a majority has fetched its files. */
-  SEED_BEFORE_SERVING
+  SEED_BEFORE_SERVING,
+  /** A cut with hashes in place of blocks is proposed only when the standbys have staged those. */
+  STAGE_BEFORE_ORDERING
 }

@@ -21,6 +21,9 @@ public final class Exclusions {
   /** The folder in which a standby keeps the files that it is renaming. */
   static final String MOVING = ".marmot-moving";
 
+  /** The folder at the top in which a standby keeps the blocks that no Raft log has. */
+  static final String STAGED = ".marmot-staged";
+
   private final List<String> patterns;
 
   private final List<PathMatcher> names = new ArrayList<>();
@@ -67,6 +70,7 @@ public final class Exclusions {
   public boolean match(String path) {
     boolean found =
         (path + "/").startsWith(LOST + "/")
+            || (path + "/").startsWith(STAGED + "/")
             || ("/" + path + "/").contains("/" + COPY + "/")
             || ("/" + path + "/").contains("/" + MOVING + "/");
     for (Path at = path.isEmpty() || patterns.isEmpty() ? null : Path.of(path);

@@ -81,9 +81,16 @@ final class Manifest implements AutoCloseable {
     }
   }
 
-  /** Where the data of a block is: in an entry of a Raft log, or on other nodes. Immutable. */
+  /** Where the data of a block is: in a log entry, a staged file or on other nodes. Immutable. */
   record Source(int log, long index) {
     static final Source PEERS = new Source(-1, 0);
+
+    /** In place of a log; the index is the id of the file. */
+    private static final int STAGED = Integer.MAX_VALUE;
+
+    boolean isStaged() {
+      return log == STAGED;
+    }
   }
 
   /** A block that the file on the disk lacks. Immutable. */
@@ -337,8 +344,11 @@ final class Manifest implements AutoCloseable {
     long id = same.isPresent() ? same.get().id() : put(entry, Status.BEHIND);
     for (FileBlock block : change.getBlocksList()) {
       ByteString hash = FileBlocks.hash(block);
-      Source from =
-          block.getData().isEmpty() && !hash.equals(FileBlocks.ZEROS_HASH) ? Source.PEERS : source;
+      Source from = source;
+      if (block.getData().isEmpty() && !hash.equals(FileBlocks.ZEROS_HASH)) {
+        long staged = block.getStagedFile();
+        from = staged == 0 ? Source.PEERS : new Source(Source.STAGED, staged);
+      }
       if (source.equals(Source.PEERS)) {
         if (hash.equals(hash(id, block.getNumber()))) {
           continue;
@@ -516,6 +526,35 @@ final class Manifest implements AutoCloseable {
         most);
   }
 
+  /** The ids of the staged files that have missing blocks. */
+  Set<Long> stagedFiles() {
+    return Set.copyOf(
+        sql.query(
+            "SELECT DISTINCT place FROM missing WHERE log = " + Source.STAGED,
+            row -> row.getLong(1)));
+  }
+
+  /** The staged file that has all blocks of a row but those of zeros, if all are missing. */
+  Optional<Source> soleStagedFile(long id) {
+    List<Source> sources =
+        sql.query(
+            "SELECT DISTINCT log, place FROM block LEFT JOIN missing USING(entry, number)"
+                + " WHERE entry = ? AND (hash != ? OR log IS NULL) LIMIT 2",
+            row -> new Source(row.getInt(1), row.getLong(2)),
+            id,
+            FileBlocks.ZEROS_HASH);
+    return sources.stream().filter(source -> sources.size() == 1 && source.isStaged()).findAny();
+  }
+
+  /** A row's blocks from that source are no longer there. */
+  void expectFromPeers(long id, Source source) {
+    sql.update(
+        "UPDATE missing SET log = -1, place = 0 WHERE entry = ? AND log = ? AND place = ?",
+        id,
+        source.log(),
+        source.index());
+  }
+
   /** Returns false if the block was known to be missing. */
   boolean miss(long id, long number) {
     return sql.update("INSERT OR IGNORE INTO missing VALUES(?, ?, -1, 0)", id, number) > 0;
@@ -548,6 +587,15 @@ final class Manifest implements AutoCloseable {
   /** The block is no longer missing. */
   void found(long id, long number) {
     found(id, number, number + 1);
+  }
+
+  /** The same for all blocks from a source. */
+  void found(long id, Source source) {
+    sql.update(
+        "DELETE FROM missing WHERE entry = ? AND log = ? AND place = ?",
+        id,
+        source.log(),
+        source.index());
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class Primary {
   /** Changes for which no response waits leave after this time. */
   private static final long GATHER_MILLIS = 50;
+
+  /** After a standby was too slow to stage a cut, so long the Raft logs carry all blocks. */
+  private static final long STAGING_PAUSE_MILLIS = 60_000;
 
   private static final long SWEEP_PAUSE_MILLIS = 60_000;
   private static final int SWEEP_PATHS = 100;
@@ -48,6 +52,7 @@ final class Primary {
   private boolean begun;
 
   private long cutAt;
+  private long stageAt;
   private long sweepAt;
   private String swept = FileTree.TOP;
 
@@ -144,7 +149,10 @@ final class Primary {
     if (!wanted && !scrubber.needsCut() && !capture.hasWork() && top.change().isEmpty()) {
       return false;
     }
-    cut = new CutWriter(parts);
+    boolean stages =
+        begun && !manifest.state().getSeeding() && parts.now() >= stageAt && parts.mayStage();
+    cut =
+        new CutWriter(parts, stages ? OptionalLong.of(ids.nextLong() >>> 2) : OptionalLong.empty());
     capture.begin();
     return true;
   }
@@ -199,7 +207,7 @@ final class Primary {
     boolean seeding =
         (open.lacksData() || (manifest.state().getSeeding() && !seeded))
             && parts.options().follows(DirectoryRule.SEED_BEFORE_SERVING);
-    sender = new CutSender(parts, open.pieces(), newTop, ids.nextLong(), seeding);
+    sender = new CutSender(parts, open, newTop, ids.nextLong(), seeding);
     return true;
   }
 
@@ -238,6 +246,9 @@ final class Primary {
     }
     covered.clear();
     scrubber.cutEnded();
+    if (sender != null && sender.metSlowStandby()) {
+      stageAt = parts.now() + STAGING_PAUSE_MILLIS;
+    }
     mayEmpty = false;
     begun = true;
     closeCut();

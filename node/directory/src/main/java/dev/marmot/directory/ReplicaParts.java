@@ -20,6 +20,7 @@ record ReplicaParts(
     FormerExclusions formerlyExcluded,
     WorkCounts counts,
     MissedWrites missed,
+    LogRetention retention,
     Runnable wake) {
   /** Returns a call that asks for a step when it ends. */
   <T> CompletableFuture<T> waking(CompletionStage<T> call) {
@@ -34,6 +35,11 @@ record ReplicaParts(
     return host.otherServers().stream()
         .sorted(Comparator.comparing(node -> node == primary))
         .toList();
+  }
+
+  /** Snapshot stores and backups read the blocks of cuts from the Raft logs. */
+  boolean mayStage() {
+    return host.allowsStaging() && retention.readers().isEmpty();
   }
 
   long now() {

@@ -36,6 +36,7 @@ final class Restorer {
   private final FileAudit audit;
   private final UnseenFiles aside;
   private final Pieces pieces;
+  private final StagedFiles staged;
   private final BlockFetcher fetcher;
   private final Owners owners;
   private final StandbyReaders readers;
@@ -52,12 +53,14 @@ final class Restorer {
       FileAudit audit,
       UnseenFiles aside,
       Pieces pieces,
+      StagedFiles staged,
       StandbyReaders readers) {
     this.tree = parts.tree();
     this.manifest = parts.manifest();
     this.audit = audit;
     this.aside = aside;
     this.pieces = pieces;
+    this.staged = staged;
     this.fetcher = new BlockFetcher(parts);
     this.owners = parts.owners();
     this.readers = readers;
@@ -233,6 +236,9 @@ final class Restorer {
     } else if (!tree.is(item.path(), FileStat.Type.FILE)) {
       manifest.missAll(item.id());
     }
+    if (!placeStaged(item)) {
+      return false;
+    }
     int most = BYTES_PER_PASS / entry.getBlockSize();
     List<Manifest.Missing> missing = manifest.missing(item.id(), most);
     SortedMap<Long, ByteString> blocks = gather(item, missing);
@@ -275,6 +281,20 @@ final class Restorer {
     return hole && !complete;
   }
 
+  /** Renames a staged file into place if it is all of the file. False while it is verified. */
+  private boolean placeStaged(Manifest.Item item) throws IOException {
+    StagedFiles.Whole whole = staged.isWhole(item);
+    if (whole != StagedFiles.Whole.NO) {
+      progress = true;
+      budget -= (int) Math.min(item.entry().getLength(), BYTES_PER_PASS);
+    }
+    if (whole == StagedFiles.Whole.YES) {
+      remove(item.path());
+      staged.place(item);
+    }
+    return whole != StagedFiles.Whole.VERIFYING;
+  }
+
   /** The blocks that can be had now, by their numbers. */
   private SortedMap<Long, ByteString> gather(Manifest.Item item, List<Manifest.Missing> missing)
       throws IOException {
@@ -286,6 +306,13 @@ final class Restorer {
     for (Manifest.Missing block : bySource) {
       if (block.hash().equals(FileBlocks.ZEROS_HASH)) {
         blocks.put(block.number(), FileBlocks.ZEROS);
+        continue;
+      }
+      if (block.source().isStaged()) {
+        staged
+            .take(item, block)
+            .or(() -> fetcher.take(item.entry(), block))
+            .ifPresent(data -> blocks.put(block.number(), data));
         continue;
       }
       boolean logged = !block.source().equals(Manifest.Source.PEERS);

@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.FileChange;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.proto.v1.StageRequest;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
@@ -31,6 +32,7 @@ final class Roles implements Closeable {
   private final ReplicaParts parts;
   private final Manifest manifest;
   private final Pieces pieces;
+  private final StagedFiles staged;
   private final Standby standby;
   private final Founding founding;
   private final ManifestImport download;
@@ -49,17 +51,18 @@ final class Roles implements Closeable {
   /** Why the files stopped counting although the term goes on. */
   private Optional<String> deposition = Optional.empty();
 
-  Roles(ReplicaParts parts, UnseenFiles aside, LogRetention retention) {
+  Roles(ReplicaParts parts, UnseenFiles aside) {
     this.parts = parts;
     this.manifest = parts.manifest();
     this.pieces = new Pieces(parts.host().logs());
     this.readers = new StandbyReaders(parts);
     this.top = new TopDirectory(parts);
     this.room = new VolumeRoom(parts);
-    this.standby = new Standby(parts, aside, pieces, readers);
+    this.staged = new StagedFiles(parts);
+    this.standby = new Standby(parts, aside, pieces, staged, readers);
     this.founding = new Founding(parts);
     this.download = new ManifestImport(parts);
-    this.retention = retention;
+    this.retention = parts.retention();
     this.standbys = new Survey(parts);
     manifest.interruptClaims();
     manifest.commit();
@@ -207,6 +210,7 @@ final class Roles implements Closeable {
     } else {
       founding.step();
     }
+    staged.cleanUp();
     if (isRestored()) {
       retention.releaseRestored(parts);
     }
@@ -246,6 +250,7 @@ final class Roles implements Closeable {
     } else if (parts.formerlyExcluded().hasFiles()) {
       parts.watcher().rescan();
     }
+    staged.cleanUp();
     deposition = Optional.empty();
     primary = new Primary(parts, top, keeps);
   }
@@ -290,6 +295,11 @@ final class Roles implements Closeable {
     } else {
       primary.startOver();
     }
+  }
+
+  /** See {@link StagedFiles#receive}. */
+  void stage(StageRequest request) throws IOException {
+    staged.receive(request);
   }
 
   Optional<Primary> primary() {

@@ -44,13 +44,18 @@ final class Standby {
     OWN_FILES
   }
 
-  Standby(ReplicaParts parts, UnseenFiles aside, Pieces pieces, StandbyReaders readers) {
+  Standby(
+      ReplicaParts parts,
+      UnseenFiles aside,
+      Pieces pieces,
+      StagedFiles staged,
+      StandbyReaders readers) {
     this.readers = readers;
     this.parts = parts;
     this.manifest = parts.manifest();
     this.audit = new FileAudit(parts);
     this.aside = aside;
-    this.restorer = new Restorer(parts, audit, aside, pieces, readers);
+    this.restorer = new Restorer(parts, audit, aside, pieces, staged, readers);
     this.survey = new Survey(parts);
     auditAll();
   }

@@ -21,16 +21,20 @@ final class DirectorySimulationTest {
   void randomSchedules_loseNoConfirmedWrite() throws IOException {
     long from = Long.getLong("from", 1);
     long confirmed = 0;
+    long staged = 0;
     try (SqlProcess sqlite = new SqlProcess(folder)) {
       for (long seed = from; seed < from + Long.getLong("count", 2); seed++) {
         try {
-          confirmed += Schedule.play(seed, Set.of(), folder.resolve("cluster"), sqlite);
+          Schedule.Counts counts = Schedule.play(seed, Set.of(), folder.resolve("cluster"), sqlite);
+          confirmed += counts.confirmed();
+          staged += counts.staged();
         } catch (AssertionError | RuntimeException e) {
           throw new AssertionError("seed " + seed, e);
         }
       }
     }
     assertThat(confirmed).isPositive();
+    assertThat(staged).isPositive();
   }
 
   /**

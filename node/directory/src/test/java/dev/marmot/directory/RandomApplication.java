@@ -41,6 +41,15 @@ final class RandomApplication {
     }
   }
 
+  /** Replaces a file, or appends to it. */
+  void upload(Path root) throws IOException {
+    Path path = place(root);
+    if (!Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS) || chance.nextBoolean()) {
+      Listing.delete(path);
+    }
+    Files.write(path, bytes(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+  }
+
   private void changeDatabase(Path file) throws IOException {
     if (!Files.exists(file)) {
       sqlite.run(

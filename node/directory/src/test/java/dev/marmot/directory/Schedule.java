@@ -46,6 +46,7 @@ final class Schedule {
   private final Set<SortedMap<String, String>> states = new HashSet<>();
 
   private final Map<TestCluster.Node, OnlineBackup> backups = new HashMap<>();
+  private final Set<Long> staged = new HashSet<>();
   private int restored;
   private TestCluster.@Nullable Node running;
 
@@ -71,11 +72,15 @@ final class Schedule {
     this.application = new RandomApplication(sqlite, chance);
   }
 
-  /** Returns how many confirmations succeeded. */
-  static long play(long seed, Set<DirectoryRule> leftOut, Path folder, SqlProcess sqlite)
+  /** How many confirmations succeeded, and how many accepted cuts had staged blocks. */
+  record Counts(long confirmed, long staged) {}
+
+  /** With an even seed, the application also uploads, and every file counts as large. */
+  static Counts play(long seed, Set<DirectoryRule> leftOut, Path folder, SqlProcess sqlite)
       throws IOException {
     try (TestCluster cluster = new TestCluster(folder, 3, new Random(seed))) {
       cluster.leftOut = leftOut;
+      cluster.largeBytes = seed % 2 == 0 ? 1 : cluster.largeBytes;
       return new Schedule(cluster, sqlite).play();
     } finally {
       sqlite.close(folder);
@@ -83,7 +88,7 @@ final class Schedule {
     }
   }
 
-  private long play() throws IOException {
+  private Counts play() throws IOException {
     cluster.startWith(cluster.node(1));
     for (int step = 0; step < STEPS; step++) {
       step(cluster.node(1 + chance.nextInt(3)));
@@ -115,7 +120,7 @@ final class Schedule {
             assertThat(one.run().survivor)
                 .as("the state that survived")
                 .isGreaterThanOrEqualTo(one.state()));
-    return confirmed.size();
+    return new Counts(confirmed.size(), staged.stream().filter(position -> position > 0).count());
   }
 
   private TestCluster.Node finalPrimary() throws IOException {
@@ -140,7 +145,11 @@ final class Schedule {
     int what = chance.nextInt(200);
     cluster.pass(chance.nextInt(40));
     if (what < 30 && running != null) {
-      application.step(running.root);
+      if (cluster.largeBytes == 1 && chance.nextBoolean()) {
+        application.upload(running.root);
+      } else {
+        application.step(running.root);
+      }
       run.states.add(Listing.of(running.root, sqlite));
       if (chance.nextBoolean()) {
         confirmations.add(
@@ -158,13 +167,18 @@ final class Schedule {
       IntStream.rangeClosed(0, MemoryLogs.SHARDS)
           .filter(log -> chance.nextInt(4) > 0)
           .forEach(node::catchUp);
+      long stagings = cluster.stagings;
       DirectoryState before = node.view().state();
       var unused = node.replica().step();
       DirectoryState after = node.view().state();
       if (after.getTerm() == before.getTerm() && after.getCuts() > before.getCuts()) {
         assertThat(after.getWriter()).as("the author of a cut").isEqualTo(after.getPrimary());
       }
+      staged.add(after.getLastStaged());
       backUp(node);
+      if (cluster.stagings > stagings && chance.nextInt(30) == 0) {
+        kill(cluster.node(1 + chance.nextInt(3)));
+      }
     } else {
       fault(node, what);
     }
@@ -202,14 +216,20 @@ final class Schedule {
     if (what < 198 && node.isCandidate()) {
       stopApplication();
       cluster.elect(node);
-    } else if (what == 198 && cluster.nodes.stream().allMatch(TestCluster.Node::isUp)) {
+    } else if (what == 198) {
+      kill(node);
+    } else if (what == 199 && isStandbyOfThree(node)) {
+      plant(node);
+    }
+  }
+
+  private void kill(TestCluster.Node node) throws IOException {
+    if (cluster.nodes.stream().allMatch(TestCluster.Node::isUp)) {
       if (node.equals(running)) {
         stopApplication();
       }
       Optional.ofNullable(backups.remove(node)).ifPresent(OnlineBackup::close);
       node.stop();
-    } else if (what == 199 && isStandbyOfThree(node)) {
-      plant(node);
     }
   }
 

@@ -33,10 +33,13 @@ final class TestCluster implements AutoCloseable {
   Set<DirectoryRule> leftOut = Set.of();
   List<String> excluded = List.of();
   int seed;
+  long largeBytes = DirectoryOptions.LARGE_BYTES;
   Set<String> mapped = Set.of();
   Supplier<Runnable> pause = () -> () -> {};
   int pauses;
   long fetches;
+  long stagings;
+  int witnesses;
 
   /** Otherwise a missed write fails the test. */
   boolean plantsMisses;
@@ -79,6 +82,11 @@ final class TestCluster implements AutoCloseable {
     final Path home;
     final MemoryLogs copies = new MemoryLogs(logs);
     boolean applicationRuns;
+    boolean allowsStaging = true;
+
+    /** It takes no steps, so its calls stay unanswered. */
+    boolean hangs;
+
     private final List<CompletableFuture<ByteString>> calls = new ArrayList<>();
     private @Nullable DirectoryReplica replica;
 
@@ -93,7 +101,14 @@ final class TestCluster implements AutoCloseable {
       replica =
           new DirectoryReplica(
               new DirectoryOptions(
-                  id, root, home, new Exclusions(excluded), seed, () -> now += 3, leftOut),
+                  id,
+                  root,
+                  home,
+                  new Exclusions(excluded),
+                  seed,
+                  largeBytes,
+                  () -> now += 3,
+                  leftOut),
               () -> {});
       replica.start(this);
     }
@@ -191,6 +206,16 @@ final class TestCluster implements AutoCloseable {
     }
 
     @Override
+    public boolean isMajority(List<Integer> some) {
+      return 2 * some.size() > nodes.size() + witnesses;
+    }
+
+    @Override
+    public boolean allowsStaging() {
+      return allowsStaging;
+    }
+
+    @Override
     public PeerMethod.Callee to(int other) {
       return (method, request, timeout) -> node(other).answer(method, request);
     }
@@ -206,6 +231,7 @@ final class TestCluster implements AutoCloseable {
       calls.removeIf(CompletableFuture::isDone);
       calls.add(call);
       fetches += method.equals("directory-blocks") ? 1 : 0;
+      stagings += method.equals("directory-stage") ? 1 : 0;
       return call;
     }
 
@@ -259,7 +285,7 @@ final class TestCluster implements AutoCloseable {
       logs.decide(0, chance, false);
     }
     pass(110);
-    List<Node> running = nodes.stream().filter(Node::isUp).toList();
+    List<Node> running = nodes.stream().filter(node -> node.isUp() && !node.hangs).toList();
     // All copies get the entries first. A node may compact them in its step, which would put
     // even their author behind the logs and depose it.
     running.forEach(node -> IntStream.rangeClosed(0, MemoryLogs.SHARDS).forEach(node::catchUp));

@@ -64,7 +64,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     member.takePart(
         raft,
         () -> {
-          directory.start(raft, links::to, application(primaries, availability));
+          directory.start(raft, member.format, links::to, application(primaries, availability));
           archive.start();
         });
     DirectoryData data =

@@ -30,6 +30,9 @@ public final class ClusterFormat {
   /** The first format in which the mirror decides constraints. */
   public static final int DECIDING = 6;
 
+  /** The first format in which the large files of a directory travel beside the Raft logs. */
+  public static final int STAGING = 6;
+
   /** The format of the one release that shares this transport and reports no format. */
   private static final int UNREPORTED = 2;
 

@@ -8,6 +8,7 @@ import dev.marmot.directory.Exclusions;
 import dev.marmot.directory.PathScope;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
@@ -17,6 +18,7 @@ import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.DirectoryState;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.raft.LogId;
+import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
@@ -75,6 +77,7 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
                 home.path(),
                 excluded,
                 config.raft().seedFrom().map(NodeId::value).orElse(0),
+                DirectoryOptions.LARGE_BYTES,
                 Lease::now,
                 Set.of()),
             loop::wake);
@@ -133,13 +136,18 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
    * @param links for calls that carry blocks
    */
   public void start(
-      RaftNode node, Function<NodeId, PeerMethod.Callee> links, Application application) {
+      RaftNode node,
+      ClusterFormat format,
+      Function<NodeId, PeerMethod.Callee> links,
+      Application application) {
 
     // The watchdog of an earlier process stops its application within a lease.
     long lease = config.availability().election().lease().toMillis();
     long stoppedAt = term().primary() == self ? lease : 0;
     raft.complete(node);
-    replica.start(new Host(self, node, links, application, mapped, stoppedAt));
+    BooleanSupplier staging =
+        () -> format.current() >= ClusterFormat.STAGING && config.feed().store().isEmpty();
+    replica.start(new Host(self, node, staging, links, application, mapped, stoppedAt));
     loop.start();
   }
 
@@ -158,6 +166,7 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
   private record Host(
       int self,
       RaftNode logs,
+      BooleanSupplier staging,
       Function<NodeId, PeerMethod.Callee> links,
       Application application,
       MappedFiles mapped,
@@ -169,6 +178,23 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
           .map(member -> member.id().value())
           .filter(id -> id != self)
           .toList();
+    }
+
+    @Override
+    public boolean isMajority(List<Integer> nodes) {
+      Set<NodeId> nonVoters = logs.nonVoters();
+      List<Integer> voters =
+          logs.members().stream()
+              .map(Member::id)
+              .filter(id -> !nonVoters.contains(id))
+              .map(NodeId::value)
+              .toList();
+      return 2 * voters.stream().filter(nodes::contains).count() > voters.size();
+    }
+
+    @Override
+    public boolean allowsStaging() {
+      return staging.getAsBoolean();
     }
 
     @Override

@@ -37,15 +37,19 @@ record CutSource(NodeConfig config, SinkBook book, DirectoryReplica replica)
 
   @Override
   public RetainedChanges.Place after(long position) {
-    return new CutPlace(replica.cutsAfter(position));
+    return new CutPlace(replica, replica.cutsAfter(position));
   }
 
-  private record CutPlace(CutCursor cuts) implements RetainedChanges.Place {
+  private record CutPlace(DirectoryReplica replica, CutCursor cuts)
+      implements RetainedChanges.Place {
     /** A piece can reach this node after the record of its cut. */
     @Override
     public List<FeedPiece> next() {
       long deadline = System.nanoTime() + ARRIVAL.toNanos();
       try {
+        if (replica.view().state().getLastStaged() > Math.max(0, cuts.position())) {
+          throw new IOException("the Raft logs lack a large file; a new snapshot will have it");
+        }
         Optional<FeedPiece> piece = cuts.next();
         while (piece.isEmpty()) {
           if (Thread.currentThread().isInterrupted() || System.nanoTime() - deadline > 0) {
