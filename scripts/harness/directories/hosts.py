@@ -48,7 +48,7 @@ class Host(Server):
         return int(self.status().get("directory", {}).get(field, 0))
 
     def io(self, field: str) -> int:
-        """What Linux has counted for the node, on files and sockets alike."""
+        """What Linux has counted for the node; rchar and wchar include its sockets."""
         lines = Path(f"/proc/{self.process.pid}/io").read_text(encoding="ascii").splitlines()
         return int(dict(line.split(": ") for line in lines)[field])
 

@@ -246,6 +246,57 @@ def backups(home: Path, chance: random.Random) -> None:
         expect_equal("all servers are lost, and restore themselves", servers, files)
 
 
+def staging(home: Path, chance: random.Random) -> None:
+    """Large files beside the Raft logs: their primary is killed, and a store is removed and added again."""
+    servers, store = [Server(number, home) for number in range(1, 4)], home / "store"
+    store.mkdir()
+    storing = [f"--snapshot-store={store}", "--snapshot-ship-every=200ms"]
+
+    def upload(name: str, mib: int) -> Server:
+        (home / name).write_bytes(chance.randbytes(mib * MIB))
+        primary = primary_of(servers)
+        (home / name).rename(primary.data / name)
+        return primary
+
+    def expect_stored(what: str, snapshots: int) -> None:
+        primary = upload(what, 8)
+        position = int(json.loads(primary.ask("/api/v1/position", LIMIT))["position"])
+        wait(lambda: len(list(store.glob("*/snapshots/*.json"))) >= snapshots and any(
+            int(path.name.split("_")[1]) >= position for path in store.glob("*/changes/**/*.zst")), "the store", LIMIT)
+        output(primary.launcher, "snapshot", "restore", str(store), f"--to={home / 'copy'}")
+        differing = set(listing(home / "copy").items()) ^ set(listing(primary.data).items())
+        command.expect(what, str(sorted(differing)), "[]")
+        shutil.rmtree(home / "copy")
+
+    def restart(*options: str) -> None:
+        for server in servers:
+            server.stop()
+        introduce(servers, *options)
+        cluster.start(LIMIT)
+
+    introduce(servers, *storing)
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        wait(lambda: any(store.glob("*/snapshots/*.json")), "the first snapshot", LIMIT)
+        expect_stored("with a store", 1)
+        restart()
+        primary = upload("confirmed", 16)
+        primary.confirm()
+        files = listing(primary.data)
+        expect_equal("a large file", servers, files)
+        upload("unconfirmed", 128)
+        standbys = [server for server in servers if server is not primary]
+        wait(lambda: any(path.stat().st_size > 16 * MIB for path in standbys[0].data.glob(".marmot-staged/*")),
+             "the transfer", LIMIT, 0.005)
+        primary.kill()
+        expect_equal("the primary is killed during a transfer", standbys, files)
+        primary.start()
+        expect_equal("it returns", servers, files)
+        command.expect("set aside", str(primary.set_aside()), "unconfirmed")
+        restart(*storing)
+        expect_stored("with the store again", 2)
+
+
 def isolate_mounts() -> None:
     """From now on only this process and its children see what it mounts."""
     if LIBC.unshare(CLONE_NEWNS):
@@ -370,7 +421,8 @@ def large_files(home: Path, chance: random.Random) -> None:
 
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
     "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
-    "backups": backups, "many-files": many_files, "large-files": large_files, "growth": growth}
+    "backups": backups, "many-files": many_files, "large-files": large_files, "growth": growth,
+    "staging": staging}
 
 
 def main() -> None:

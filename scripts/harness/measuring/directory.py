@@ -17,6 +17,7 @@ from ..failover.operations import MIB
 from ..node import SCRIPTS, wait
 from ..tools import output
 from . import report
+from .turns import cpu_seconds
 
 SMALL, LARGE = "small.db", "large.db"
 WRITE = "INSERT INTO t(data) VALUES('small')"
@@ -196,8 +197,13 @@ def _large_file(site: Site, scale: int) -> None:
         floor += seconds(lambda: output("sync", shutil.copy(source, site.home / "copy")))
         (site.home / "copy").unlink()
     os.sync()
+    written, processor = sum(host.io("write_bytes") for host in site.hosts), cpu_seconds(site.hosts)
     path = source.rename(site.primary().data / "film")
     took = seconds(site.settle)
+    times = (sum(host.io("write_bytes") for host in site.hosts) - written) / (size * MIB)
+    processor = len(site.hosts) * (cpu_seconds(site.hosts) - processor)
+    report(f"the nodes, for a file of {scale} GiB", f"store {times:.1f} times its size; {processor:.1f} s of CPU time",
+           "3.5 times", times <= 3.5)
     report(f"a file of {scale} GiB; copying and syncing it twice", f"{size / took:.0f}; {size / floor:.0f} MiB/s",
            "half", took <= 2 * floor)
     path.unlink()
