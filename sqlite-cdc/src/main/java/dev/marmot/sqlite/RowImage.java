@@ -154,7 +154,7 @@ public record RowImage(
 
   /** Whether it may stand for a row that was inserted and deleted before any node saw it. */
   public boolean isTransient() {
-    return tombstone && (edit.isPatch() || movable);
+    return tombstone && (edit.isPatch() || (movable && edit.replaces()));
   }
 
   /** Whether its application has inserted it in place of a row that it had deleted. */

@@ -46,8 +46,12 @@ public final class SpareIndexes {
     for (ForeignKey key : ForeignKey.all(connection)) {
       key.from().forEach(column -> references.add(List.of(key.child(), column)));
     }
+    // A trigger or view that demands an index cannot be compiled without it.
+    Set<String> demanded = new HashSet<>();
+    schema.objects().forEach(it -> demanded.addAll(namesAfter("BY", SqlTokens.of(it.sql()))));
     return schema.objects().stream()
-        .filter(it -> it.kind() == SchemaObject.Kind.INDEX)
+        .filter(
+            it -> it.kind() == SchemaObject.Kind.INDEX && !demanded.contains(Sql.fold(it.name())))
         .filter(it -> isSpare(it, schema.tables().get(it.table()), references))
         .toList();
   }
@@ -84,9 +88,14 @@ public final class SpareIndexes {
 
   /** Marmot's SQLite could not create such an index again. */
   private static boolean hasOwnCollation(List<Token> tokens) {
+    return !BUILT_IN_COLLATIONS.containsAll(namesAfter("COLLATE", tokens));
+  }
+
+  private static List<String> namesAfter(String keyword, List<Token> tokens) {
     return IntStream.range(1, tokens.size())
-        .filter(at -> tokens.get(at - 1).is("COLLATE"))
-        .anyMatch(at -> !BUILT_IN_COLLATIONS.contains(Sql.fold(tokens.get(at).value())));
+        .filter(at -> tokens.get(at - 1).is(keyword))
+        .mapToObj(at -> Sql.fold(tokens.get(at).value()))
+        .toList();
   }
 
   /** Drops them, and has schema changes create none from now on. In a transaction. */

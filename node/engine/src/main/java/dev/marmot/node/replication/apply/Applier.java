@@ -146,7 +146,7 @@ public final class Applier {
       return retried;
     }
     boolean allowed =
-        changes.isEmpty() && needsNoDecision(plan)
+        (changes.isEmpty() && needsNoDecision(plan))
             ? mirror.canFollow(
                 plan.last().index(),
                 plan.standsAlone() ? Integer.MAX_VALUE : plan.rows() + plan.entries().size())

@@ -57,6 +57,8 @@ final class MirrorIndexesTest {
         CREATE INDEX c_partial ON post(title) WHERE json_extract(data, '$.y');
         CREATE INDEX d_generated ON post(upper);
         CREATE INDEX e_children ON note(POST, author);
+        CREATE INDEX f_demanded ON post(title);
+        CREATE VIEW titles AS SELECT title FROM post INDEXED BY f_demanded;
         CREATE INDEX spare_1 ON post(title COLLATE nocase DESC, [slug]);
         CREATE INDEX spare_2 ON note(author, post);
         CREATE INDEX "spare 3" ON note("the text" ASC);
@@ -66,11 +68,19 @@ final class MirrorIndexesTest {
     try (MergingCluster cluster =
         new MergingCluster(
             directory, schema, new Random(1), node -> node.withKeyBlocks().merging(true))) {
-      assertIndexes(cluster, "a_unique", "b_expression", "c_partial", "d_generated", "e_children");
+      assertIndexes(
+          cluster,
+          "a_unique",
+          "b_expression",
+          "c_partial",
+          "d_generated",
+          "e_children",
+          "f_demanded");
 
       Shop.execute(
           cluster.file(1),
           """
+          DROP VIEW titles; DROP INDEX f_demanded;
           DROP INDEX b_expression; DROP INDEX c_partial; DROP INDEX spare_1;
           ALTER TABLE note RENAME "the text" TO body;
           CREATE INDEX spare_4 ON post(data);
