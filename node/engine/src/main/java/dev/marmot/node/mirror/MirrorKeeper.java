@@ -58,6 +58,9 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /** For a mirror that the file does not need, the Raft logs keep entries no longer than this. */
   private static final Duration MAX_LAG = Duration.ofHours(1);
 
+  /** A log that cannot be read for so long while a skip waits has lost those entries. */
+  private static final Duration MAX_UNREADABLE = Duration.ofMinutes(1);
+
   /** A mirror that lacks no more rows may catch up under the application's write lock. */
   private static final int SHORT_LAG_ROWS = 500;
 
@@ -102,6 +105,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /** Whether a copy of the file has lacked rows or history. Applying no rows, it gains neither. */
   private volatile boolean fileIsInexact;
 
+  private volatile @Nullable Instant skipRefusedSince;
   private boolean closed;
 
   /** An open mirror, and how far it is trimmed and published. */
@@ -542,7 +546,20 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   @Override
   public boolean allowsSkip(long position) {
-    return !store.options().keeps(MergeRule.MIRROR_BEFORE_SKIP) || endLag(position);
+    if (!store.options().keeps(MergeRule.MIRROR_BEFORE_SKIP) || endLag(position)) {
+      skipRefusedSince = null;
+      return true;
+    }
+    attempt(
+        () -> {
+          Instant since = skipRefusedSince;
+          if (since == null || lack != null) {
+            skipRefusedSince = now();
+          } else if (now().isAfter(since.plus(MAX_UNREADABLE))) {
+            throw new IOException("the raft logs no longer hold the entries that it needs");
+          }
+        });
+    return false;
   }
 
   /**

@@ -206,6 +206,7 @@ final class MergeScriptsTest {
         }
       }
       case "starts" -> node.start();
+      case "skips" -> node.skip();
       case "holds" -> node.hold(true);
       case "follows" -> node.hold(false);
       case "lags" -> lagging.add(node.id);

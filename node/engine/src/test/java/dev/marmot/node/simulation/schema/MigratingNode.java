@@ -22,6 +22,7 @@ import dev.marmot.node.simulation.cluster.Interrupted;
 import dev.marmot.node.simulation.cluster.UncertainTables;
 import dev.marmot.node.simulation.cluster.VirtualTime;
 import dev.marmot.proto.v1.Fence;
+import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.ChecksumMismatchException;
@@ -312,6 +313,14 @@ final class MigratingNode implements AutoCloseable {
     life().store().close();
     standsStill = false;
     life = null;
+  }
+
+  /** Its logs drop all that the file has applied, and the mirror's thread takes its next turn. */
+  void skip() {
+    long position = store().state().position();
+    assertThat(mirror().allowsSkip(position)).isTrue();
+    life().copy().floor = new Floor(0, position);
+    mirror().maintain(store()::sync);
   }
 
   Path mirrorDirectory() {

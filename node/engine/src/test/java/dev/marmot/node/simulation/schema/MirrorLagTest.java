@@ -89,6 +89,22 @@ final class MirrorLagTest {
     }
   }
 
+  @Test
+  void logsThatHaveLostTheEntries_costTheMirror_andBlockNoSkipForever() throws SQLException {
+    try (MergingCluster cluster = cluster()) {
+      MigratingNode node = lag(cluster, "first");
+      cluster.logs.shardsUnreadable = true;
+
+      int refusals = 0;
+      while (refusals < 1_000_000 && !node.mirror().allowsSkip(node.committed() + 1)) {
+        refusals++;
+      }
+
+      assertThat(refusals).isBetween(2, 999_999);
+      assertThat(node.mirror().lack().orElseThrow().why()).contains("no longer hold");
+    }
+  }
+
   /** The snapshot comes before the logs have delivered anything again. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

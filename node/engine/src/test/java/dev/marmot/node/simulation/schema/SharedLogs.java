@@ -111,6 +111,7 @@ final class SharedLogs {
   final class Copy implements OrderedLogs {
     private final long[] committed = new long[SHARDS + 1];
     private boolean alive = true;
+    Floor floor = Floor.NONE;
 
     Copy() {
       Arrays.fill(committed, -1);
@@ -171,7 +172,7 @@ final class SharedLogs {
 
     @Override
     public Floor floor(LogId log) {
-      return Floor.NONE;
+      return floor;
     }
 
     @Override
