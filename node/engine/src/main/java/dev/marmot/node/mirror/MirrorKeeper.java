@@ -818,6 +818,9 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     while (more && now.position() < durable) {
       more = apply(now, step(now, durable, false));
     }
+    if (now.position() >= durable) {
+      skipRefusedSince = null;
+    }
     sync(now);
   }
 
