@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * (docs/internals/merging.md#capture). Confined to one capture.
  */
 public final class RowEdits {
-  private static final Comparator<RowImage> BY_ROWID =
+  /** Rows without a rowid come first. */
+  public static final Comparator<RowImage> BY_ROWID =
       Comparator.comparingLong(row -> row.rowid().orElse(Long.MIN_VALUE));
 
   private final PendingVersions versions;

@@ -5,9 +5,9 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.patch.RowEdits;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +50,11 @@ record OwnPart(ChangeSet largest, List<Integer> counts, List<WriterEntry> writer
     if (!part.decided() || kinds.size() > MAX_KINDS) {
       return Optional.empty();
     }
-    Comparator<RowImage> byKey = Comparator.comparingLong(it -> it.rowid().orElse(Long.MIN_VALUE));
+    List<RowImage> largest =
+        kinds.values().stream().map(it -> Collections.max(it, RowEdits.BY_ROWID)).toList();
     return Optional.of(
         new OwnPart(
-            part.with(kinds.values().stream().map(it -> Collections.max(it, byKey)).toList())
-                .keysOnly(),
+            part.with(largest).keysOnly(),
             kinds.values().stream().map(List::size).toList(),
             remembered ? WriterWindow.entries(part, part.rows(), position, slot) : List.of()));
   }
