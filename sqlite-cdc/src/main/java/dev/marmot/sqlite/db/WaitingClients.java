@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class WaitingClients {
   /** A client is held up after this time, and so is a reader long-running then. */
-  static final Duration PATIENCE = Duration.ofSeconds(1);
+  public static final Duration PATIENCE = Duration.ofSeconds(1);
 
   private static final Map<Path, WaitingClients> BY_FILE = new ConcurrentHashMap<>();
 

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.ddl.capture;
 
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.capture.Layout.Table;
+import dev.marmot.sqlite.ddl.capture.Quiet.Extent;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
 import dev.marmot.sqlite.schema.Sql;
@@ -56,28 +57,30 @@ final class Counterparts {
   }
 
   /**
-   * Whether the tables look as if a tool were in the middle of a rebuild: one is missing, or a new
-   * one has a temporary name or mostly the columns of a known one. Only decides how long to wait.
+   * A rebuild is unfinished if a table is missing or a new one has a temporary name. It may be if a
+   * new table is similar to a known one. Only decides how long to wait.
    *
    * @param now folded names of the file's tables
    * @param former folded names of tables that are not new, although they may not replicate
    */
-  static boolean unfinished(FileSchema known, Set<String> now, Set<String> former, Connection file)
+  static Extent extent(FileSchema known, Set<String> now, Set<String> former, Connection file)
       throws SQLException {
     if (known.tables().values().stream().anyMatch(t -> !now.contains(Sql.fold(t.name())))) {
-      return true;
+      return Extent.UNFINISHED_REBUILD;
     }
+    boolean similar = false;
     for (String name : now) {
       boolean added =
           !former.contains(name)
               && !name.startsWith("__marmot_")
               && !name.startsWith("sqlite_")
               && known.table(name).isEmpty();
-      if (added && (TEMPORARY.matcher(name).find() || isCopy(known, columns(file, name)))) {
-        return true;
+      if (added && TEMPORARY.matcher(name).find()) {
+        return Extent.UNFINISHED_REBUILD;
       }
+      similar = similar || (added && isCopy(known, columns(file, name)));
     }
-    return false;
+    return similar ? Extent.SIMILAR_TABLES : Extent.TABLES;
   }
 
   /** Whether more than two thirds of the columns are the same, in both directions. */

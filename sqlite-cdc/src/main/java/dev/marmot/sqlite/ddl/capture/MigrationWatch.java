@@ -294,7 +294,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
           seen == null ? Quiet.begin(now, extent, shape, time) : seen.saw(now, extent, shape, time);
       quiet = seen;
     }
-    boolean awaited = application.holdsUpClients();
+    boolean awaited = application.holdsUpClients(seen.clientsPatience());
     // Half a rebuild costs a single writer only bytes. Among several it would drop others' rows.
     // The clients' time counts, since a new change often precedes the sending of the captured one.
     boolean over =
@@ -313,9 +313,11 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
       return Extent.VIEWS_ONLY;
     }
     Set<String> former = definitions == null ? Set.of() : definitions.tables();
-    return Counterparts.unfinished(known.schema(), now.tables(), former, connection)
-        ? Extent.UNFINISHED_REBUILD
-        : Extent.TABLES;
+    Extent extent = Counterparts.extent(known.schema(), now.tables(), former, connection);
+    boolean onlyAdded = definitions != null && now.objects().containsAll(definitions.objects());
+    return extent != Extent.SIMILAR_TABLES || (onlyAdded && memory.state().writers().hasOneWriter())
+        ? extent
+        : Extent.UNFINISHED_REBUILD;
   }
 
   /** As after {@code ADD COLUMN}. No write transaction has to wait for its turn then. */

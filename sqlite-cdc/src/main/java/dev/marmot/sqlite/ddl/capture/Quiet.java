@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.db.WaitingClients;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,6 +54,8 @@ record Quiet(
   enum Extent {
     VIEWS_ONLY,
     TABLES,
+    /** A primary has only added tables like those that it has, such as one for each batch. */
+    SIMILAR_TABLES,
     UNFINISHED_REBUILD
   }
 
@@ -87,10 +90,11 @@ record Quiet(
         switch (extent) {
           case VIEWS_ONLY -> gap.compareTo(VIEWS) < 0 ? gap : VIEWS;
           case TABLES -> gap;
-          case UNFINISHED_REBUILD -> gap.compareTo(UNFINISHED) < 0 ? UNFINISHED : gap;
+          case SIMILAR_TABLES, UNFINISHED_REBUILD ->
+              gap.compareTo(UNFINISHED) < 0 ? UNFINISHED : gap;
         };
     Duration most = extent == Extent.VIEWS_ONLY ? MOST_FOR_VIEWS : MOST;
-    if (awaited && extent == Extent.TABLES) {
+    if (awaited && (extent == Extent.TABLES || extent == Extent.SIMILAR_TABLES)) {
       wait = gap.dividedBy(AWAITED_SHARE);
       most = MOST_IF_AWAITED;
     } else if (!awaited && extent != Extent.VIEWS_ONLY && isSeries()) {
@@ -100,6 +104,11 @@ record Quiet(
       most = MOST_FOR_SERIES;
     }
     return !now.isBefore(still.plus(wait)) || !now.isBefore(begun.plus(most));
+  }
+
+  /** For how long clients wait before the change counts as awaited. */
+  Duration clientsPatience() {
+    return extent == Extent.SIMILAR_TABLES ? VIEWS : WaitingClients.PATIENCE;
   }
 
   /** Migrations lead to ever new schemas; scratch tables come and go. */

@@ -123,6 +123,33 @@ class QuietTest {
     assertThat(rebuild.over(now.plus(gap), gap, true)).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true  | 2 | CREATE TABLE users2(id INTEGER PRIMARY KEY, name, mail, created)
+          false | 0 | CREATE TABLE users2(id INTEGER PRIMARY KEY, name, mail, created)
+          false | 2 | CREATE TABLE users_new(id INTEGER PRIMARY KEY, name, mail, created)
+          """)
+  void tableLikeAnother_isCapturedAtOnce_onlyIfClientsOfAPrimaryWait(
+      boolean atOnce, int primary, String sql) throws SQLException {
+    if (primary != 0) {
+      StoredTerm.save(file.application, new WriterTerm(1, primary, false, Map.of()));
+      file.whileStopped();
+    }
+    assertThat(file.watch.settled()).isTrue();
+    file.run(sql);
+    assertThat(file.watch.settled()).isFalse();
+    assertThat(file.looksSettledAfter(Duration.ofMillis(100))).isFalse();
+
+    WaitingClients clients = WaitingClients.of(file.path);
+    clients.add();
+    await().pollDelay(Quiet.VIEWS).until(() -> true);
+    assertThat(file.watch.settled()).isEqualTo(atOnce);
+    clients.remove(true);
+  }
+
   @Test
   @Tag("ci")
   void clientsOfAPrimary_waitOnce_howeverManyTablesFollow() throws SQLException {
