@@ -1,6 +1,7 @@
 package dev.marmot.node.cli;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.OperatingSystemMXBean;
 import dev.marmot.raft.JobThread;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;
@@ -26,13 +27,22 @@ final class HeapSizing implements AutoCloseable {
   private static final long WORTH_BYTES = 64 << 20;
 
   private static final int FREE_PERCENT_AT_REST = 10;
-  private static final int FREE_PERCENT_UNDER_LOAD = 80;
+  private static final int FREE_PERCENT_UNDER_LOAD = 85;
+
+  /** On a server with at most this much memory, the application needs it more than garbage does. */
+  private static final long SMALL_SERVER_BYTES = 1L << 30;
+
+  /** There, the old generation may gather so much garbage. */
+  private static final long TIGHT_GARBAGE_BYTES = 32 << 20;
+
   private static final String LEAST_FREE = "MinHeapFreeRatio";
   private static final String MOST_FREE = "MaxHeapFreeRatio";
 
   private final Thread thread = JobThread.daemon("heap-sizing", this::run);
+  private boolean tight;
   private boolean large;
   private long smallBytes;
+  private long liveBytes;
 
   /** For a process that is nothing but a node. */
   void start() {
@@ -40,6 +50,10 @@ final class HeapSizing implements AutoCloseable {
   }
 
   private void run() {
+    if (ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()
+        <= SMALL_SERVER_BYTES) {
+      keepTight();
+    }
     try {
       while (true) {
         round(REST);
@@ -49,11 +63,18 @@ final class HeapSizing implements AutoCloseable {
     }
   }
 
+  /** From now on, collects early instead of letting the heap grow. */
+  void keepTight() {
+    tight = true;
+  }
+
   /** Waits for the next collection, or until the time of a rest is over. */
   void round(Duration rest) throws InterruptedException {
     Runtime java = Runtime.getRuntime();
     if (collectsWithin(rest)) {
-      if (!large && collectsOften()) {
+      if (tight) {
+        collectEarly(java);
+      } else if (!large && collectsOften()) {
         resize(FREE_PERCENT_UNDER_LOAD);
         large = true;
       }
@@ -61,6 +82,14 @@ final class HeapSizing implements AutoCloseable {
       resize(FREE_PERCENT_AT_REST);
       large = false;
       smallBytes = java.totalMemory();
+    }
+  }
+
+  /** Java 25 would let the old generation grow to its limit first, whatever its options say. */
+  private void collectEarly(Runtime java) {
+    if (java.totalMemory() - java.freeMemory() > liveBytes + TIGHT_GARBAGE_BYTES) {
+      resize(FREE_PERCENT_AT_REST);
+      liveBytes = java.totalMemory() - java.freeMemory();
     }
   }
 

@@ -17,6 +17,22 @@ import org.junit.jupiter.api.Test;
 class HeapSizingTest {
   @Test
   void withTheLaunchersOptions_theHeapGrowsWithALoad_andShrinksAfterIt() throws Exception {
+    List<Integer> mebibytes = heapSizes(Load.class);
+
+    assertThat(mebibytes.get(0)).as("before the load").isLessThan(48);
+    assertThat(mebibytes.get(1)).as("under load").isGreaterThan(100);
+    assertThat(mebibytes.get(2)).as("after a rest").isLessThan(32);
+  }
+
+  @Test
+  void onASmallServer_oldGarbageIsCollectedEarly() throws Exception {
+    List<Integer> mebibytes = heapSizes(OldGarbage.class);
+
+    assertThat(mebibytes.get(0)).as("with the garbage").isGreaterThan(80);
+    assertThat(mebibytes.get(1)).as("after the next collection").isLessThan(48);
+  }
+
+  private static List<Integer> heapSizes(Class<?> program) throws Exception {
     Matcher options =
         Pattern.compile("default_java_opts='(.*)'")
             .matcher(Files.readString(Path.of("../scripts/marmot")));
@@ -24,7 +40,7 @@ class HeapSizingTest {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of(options.group(1).split(" ", -1)));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Load.class.getName()));
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
     Process java =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
 
@@ -35,9 +51,27 @@ class HeapSizingTest {
             .toList();
 
     assertThat(java.waitFor()).isZero();
-    assertThat(mebibytes.get(0)).as("before the load").isLessThan(48);
-    assertThat(mebibytes.get(1)).as("under load").isGreaterThan(100);
-    assertThat(mebibytes.get(2)).as("after a rest").isLessThan(32);
+    return mebibytes;
+  }
+
+  /** Drops what it has kept for long, and prints the sizes of its heap. */
+  static final class OldGarbage {
+    private OldGarbage() {}
+
+    public static void main(String[] arguments) throws InterruptedException {
+      byte[][] kept = new byte[1300][];
+      Arrays.setAll(kept, each -> new byte[1 << 16]);
+      System.gc();
+      Arrays.fill(kept, null);
+      System.out.println(Load.mebibytes());
+      Thread load = JobThread.daemon("load", Load::makeGarbage);
+      try (HeapSizing heap = new HeapSizing()) {
+        heap.keepTight();
+        load.start();
+        heap.round(Load.LIMIT);
+        System.out.println(Load.mebibytes());
+      }
+    }
   }
 
   /** Makes garbage that alone would not let the heap grow, and prints the sizes of its heap. */
