@@ -4,11 +4,13 @@ import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
+import dev.marmot.sqlite.schema.Soundness;
 import dev.marmot.sqlite.schema.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -36,9 +38,7 @@ final class MirrorCompaction {
       vacuum.bind(1, scratch.toString()).update();
     }
     try (Connection compact = OrderedCopy.connect(scratch)) {
-      if (!rowids(compact).equals(rowids(mirror))) {
-        throw new SQLException("its compact copy has other rowids");
-      }
+      check(compact, mirror);
       // The copy raises the schema cookie of its target by one.
       long cookie = Header.read(mirror).cookie() + 1;
       Statements.execute(compact, "UPDATE __marmot_schema SET cookie=" + cookie);
@@ -47,21 +47,37 @@ final class MirrorCompaction {
     var unused = Statements.number(mirror, "PRAGMA main.wal_checkpoint(PASSIVE)");
   }
 
-  /** A renumbering closes gaps, so it lowers the largest rowid of its table. */
-  private static Map<String, Long> rowids(Connection file) throws SQLException {
-    Map<String, Long> largest = new HashMap<>();
+  /** Throws unless the copy is intact, and has the mirror's rowids. */
+  static void check(Connection copy, Connection mirror) throws SQLException {
+    List<String> problems = Soundness.check(copy, 1).problems();
+    if (!problems.isEmpty()) {
+      throw new SQLException("its compact copy is damaged: " + problems.get(0));
+    }
+    if (!census(copy).equals(census(mirror))) {
+      throw new SQLException("its compact copy has other rows or rowids");
+    }
+  }
+
+  /** A renumbering counts from 1 without gaps, so it changes the first or the last rowid. */
+  private static Map<String, String> census(Connection file) throws SQLException {
+    Map<String, String> found = new HashMap<>();
     try (Query tables =
         new Query(
             file,
-            "SELECT name FROM pragma_table_list WHERE schema='main' AND type='table' AND NOT wr"
+            "SELECT name, wr FROM pragma_table_list WHERE schema='main' AND type IN ('table','shadow')"
                 + " AND name NOT GLOB 'sqlite_*'")) {
       tables.forEach(
-          row ->
-              largest.put(
-                  row.text(0),
-                  Statements.number(
-                      file, "SELECT max(_rowid_) FROM main." + Sql.quote(row.text(0)))));
+          table -> {
+            String rowids = table.number(1) == 0 ? "min(_rowid_), max(_rowid_)" : "0, 0";
+            try (Query rows =
+                new Query(
+                    file,
+                    "SELECT printf('%%d rows, %%d to %%d', count(*), %s) FROM main.%s NOT INDEXED"
+                        .formatted(rowids, Sql.quote(table.text(0))))) {
+              rows.forEach(row -> found.put(table.text(0), row.text(0)));
+            }
+          });
     }
-    return largest;
+    return found;
   }
 }
