@@ -58,15 +58,6 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /** For a mirror that the file does not need, the Raft logs keep entries no longer than this. */
   private static final Duration MAX_LAG = Duration.ofHours(1);
 
-  /** A log that cannot be read for so long while a skip waits has lost those entries. */
-  private static final Duration MAX_UNREADABLE = Duration.ofMinutes(1);
-
-  /** A mirror that lacks no more rows may catch up under the application's write lock. */
-  private static final int SHORT_LAG_ROWS = 500;
-
-  /** The file waits for a mirror that lacks more rows. */
-  private static final int MAX_LAG_ROWS = 50_000;
-
   private static final String SEEDED =
       "its mirror was seeded, and the order log has yet to accept it";
   private static final String AHEAD =
@@ -86,7 +77,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private final LoggedBeforeImages logged;
   private final RetryPause pause;
   private final MirrorView view = new MirrorView();
-  private final FileLead lead = new FileLead();
+  private final MirrorLag lag;
 
   /** Fair, so that the applier gets its turn between two steps of the mirror's thread. */
   private final ReentrantLock lock = new ReentrantLock(true);
@@ -105,7 +96,6 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /** Whether a copy of the file has lacked rows or history. Applying no rows, it gains neither. */
   private volatile boolean fileIsInexact;
 
-  private volatile @Nullable Instant skipRefusedSince;
   private boolean closed;
 
   /** An open mirror, and how far it is trimmed and published. */
@@ -152,6 +142,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     this.rules = rules;
     this.pause = new RetryPause(store.options().steadyClock());
     this.logged = new LoggedBeforeImages(logs, chunks, rules, store::state);
+    this.lag = new MirrorLag(store, new ForLag());
     this.link = new MirrorLink(store.options(), new ForStore());
     if (store.options().schema().isPresent()) {
       store.policy().use(link);
@@ -183,32 +174,18 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     public boolean isAwaitedAt(long position) {
       Lack why = lack;
       return why == null
-          ? !hasReached(position) && position > lead.position()
+          ? !hasReached(position) && !lag.canCatchUp(position)
           : why.equals(COMING) || (!why.lost() && position().orElse(position) < position);
     }
 
     @Override
     public void catchUp(long position) {
-      Following now = following;
-      if (now == null || now.position() >= position || position > lead.position()) {
-        return;
-      }
-      boolean reached;
-      try {
-        reached = now.open.reach(position, step(now, lead.position(), true));
-      } catch (RuntimeException e) {
-        throw new MirrorBehindException(position, e); // the keeper meets a lasting failure itself
-      }
-      if (!reached) {
-        throw new MirrorBehindException(position, null);
-      }
+      lag.catchUp(position);
     }
 
     @Override
     public void shortenLag() {
-      if (lagRows() > SHORT_LAG_ROWS) {
-        catchUp(filePosition());
-      }
+      lag.shorten();
     }
 
     @Override
@@ -217,13 +194,39 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     }
   }
 
-  private long lagRows() {
-    return lead.rowsAfter(position().orElse(Long.MAX_VALUE));
+  private final class ForLag implements MirrorLag.Keeper {
+    @Override
+    public @Nullable OpenMirror mirror() {
+      Following now = following;
+      return now == null ? null : now.open;
+    }
+
+    @Override
+    public OpenMirror.Step stepTo(OpenMirror mirror, long last) {
+      return step(mirror, last, true);
+    }
+
+    @Override
+    public boolean reaches(long position) {
+      return MirrorKeeper.this.reaches(position);
+    }
+
+    @Override
+    public void syncAt(long position) {
+      attempt(
+          () -> {
+            advanceTo(position);
+            Following now = following;
+            if (now != null) {
+              sync(now);
+            }
+          });
+    }
   }
 
   /** Whether {@link #maintain} should not wait for its next turn. */
   public boolean lagsFar() {
-    return lagRows() > MAX_LAG_ROWS / 2 && !hasReached(filePosition());
+    return lag.isFar() && !hasReached(filePosition());
   }
 
   /** Whether a start has to {@link #replay} entries. */
@@ -241,7 +244,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
           }
           long from = now.position();
           new MirrorReplay(stored, rules)
-              .run(now.open, store.state(), step(now, filePosition(), true));
+              .run(now.open, store.state(), step(now.open, filePosition(), true));
           sync(now);
           (isBehindFile() ? log.atWarn() : log.atInfo())
               .addKeyValue("from", from)
@@ -532,51 +535,21 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
   @Override
   public boolean canFollow(long position, int rows) {
-    Following now = following;
-    long file = filePosition();
-    if (now == null
-        || !now.open.standing().mayLag()
-        || Math.max(now.position(), lead.position()) < file
-        || (lagRows() + rows > SHORT_LAG_ROWS && store.pendingChanges() > 0)) {
-      return reaches(position);
-    }
-    return (lagRows() <= MAX_LAG_ROWS || reaches(file))
-        && (lead.extend(file, position, rows) || reaches(position));
+    return lag.allows(position, rows);
   }
 
   @Override
   public boolean allowsSkip(long position) {
-    if (!store.options().keeps(MergeRule.MIRROR_BEFORE_SKIP) || endLag(position)) {
-      skipRefusedSince = null;
+    if (lag.allowsSkip(position)) {
       return true;
     }
     attempt(
         () -> {
-          Instant since = skipRefusedSince;
-          if (since == null || lack != null) {
-            skipRefusedSince = now();
-          } else if (now().isAfter(since.plus(MAX_UNREADABLE))) {
+          if (lag.hasRefusedTooLong(lack == null)) {
             throw new IOException("the raft logs no longer hold the entries that it needs");
           }
         });
     return false;
-  }
-
-  /**
-   * Until the file has a position, it commits only what the mirror has durably applied. False if
-   * the mirror cannot catch up yet.
-   */
-  private boolean endLag(long until) {
-    lead.stopUntil(until);
-    attempt(
-        () -> {
-          advanceTo(lead.position());
-          Following now = following;
-          if (now != null) {
-            sync(now);
-          }
-        });
-    return syncedPosition().orElse(Long.MAX_VALUE) >= lead.position();
   }
 
   @Override
@@ -598,8 +571,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   /**
    * @param stillRead whether the file can stand before those entries, now or after a power loss
    */
-  private OpenMirror.Step step(Following now, long last, boolean stillRead) {
-    Standing before = now.open.standing();
+  private OpenMirror.Step step(OpenMirror mirror, long last, boolean stillRead) {
+    Standing before = mirror.standing();
     boolean merges =
         !store.state().writers().hasOneWriter()
             || !before.state().writers().hasOneWriter()
@@ -608,16 +581,16 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     return new OpenMirror.Step(
         last,
         stillRead && merges,
-        uses.hasReaders() || lead.isStoppedAt(filePosition()),
+        uses.hasReaders() || lag.isForbidden(),
         fence -> {
           if (before.unknownRows() == 0) {
-            uses.passed(fence, now.open.file());
+            uses.passed(fence, mirror.file());
           }
         });
   }
 
   private boolean apply(Following now) throws IOException {
-    return apply(now, step(now, Long.MAX_VALUE, true));
+    return apply(now, step(now.open, Long.MAX_VALUE, true));
   }
 
   private boolean apply(Following now, OpenMirror.Step step) throws IOException {
@@ -816,10 +789,10 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private void follow(Following now, long durable) throws IOException {
     boolean more = isNeeded();
     while (more && now.position() < durable) {
-      more = apply(now, step(now, durable, false));
+      more = apply(now, step(now.open, durable, false));
     }
     if (now.position() >= durable) {
-      skipRefusedSince = null;
+      lag.caughtUp();
     }
     sync(now);
   }
@@ -844,7 +817,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     }
     // Otherwise a transaction could wait for the copy under the application's write lock.
     if (now.open.isWorthCompacting(files)
-        && endLag(logs.committed(LogId.ORDER) + 1)
+        && lag.end(logs.committed(LogId.ORDER) + 1)
         && now.equals(following)) {
       now.open.compact(files);
     }

@@ -10,12 +10,16 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads the Raft logs of a node that has not started. All stored entries pass for committed, so the
  * caller must know which ones are. Keeps one segment of each log in memory. Confined to one thread.
  */
 public final class StoredLogs implements OrderedLogs, AutoCloseable {
+  private static final Logger logger = LoggerFactory.getLogger(StoredLogs.class);
+
   private final RaftDirectory directory;
   private final Map<LogId, Stored> logs = new HashMap<>();
   private final Map<LogId, Map<Long, Read>> segments = new HashMap<>();
@@ -61,6 +65,11 @@ public final class StoredLogs implements OrderedLogs, AutoCloseable {
       try {
         segment = stored.log().segmentOf(index);
       } catch (IOException e) {
+        logger
+            .atWarn()
+            .addKeyValue("index", index)
+            .setCause(e)
+            .log("cannot read a stored Raft log");
         return new Unavailable(String.valueOf(e.getMessage()));
       }
       segments.put(log, segment);
