@@ -31,7 +31,7 @@ BODY = "x" * 100
 COMMITS_PER_SECOND = 100
 ROWS_PER_TRANSACTION = 1000
 POLL_SECONDS = 0.0005
-IDLE_SECONDS = 30
+IDLE_SECONDS = 60  # a heap shrinks 30 s after its last collection
 CPU_SAMPLE_SECONDS = 10
 
 Member = Node | Server
@@ -68,9 +68,9 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
     return list(dict(arrivals).values())  # Keeps the later of each row's two arrivals.
 
 
-def _cpu_per_commit(nodes: Sequence[Node], commits: int) -> Figures:
+def _cpu_per_commit(nodes: Sequence[Node], commits: int, case: str = "") -> Figures:
     """At half the usual rate."""
-    groups = {"CPU time per commit and node, ms": nodes, "CPU time per commit and receiver, ms": nodes[1:]}
+    groups = {f"CPU time per commit and node{case}, ms": nodes, f"CPU time per commit and receiver{case}, ms": nodes[1:]}
     before = {name: cpu_seconds(group) for name, group in groups.items()}
     _commit_at_random(nodes[0].db, 0, multiprocessing.Event(), commits, COMMITS_PER_SECOND / 2)
     return {name: 1000 * (cpu_seconds(group) - before[name]) / commits for name, group in groups.items()}
@@ -79,6 +79,15 @@ def _cpu_per_commit(nodes: Sequence[Node], commits: int) -> Figures:
 def _percentiles(name: str, samples: list[float]) -> Figures:
     return {f"{name}, p50, ms": statistics.median(samples),
             f"{name}, p99, ms": statistics.quantiles(samples, n=100, method="inclusive")[98]}
+
+
+def _from_leader(nodes: Sequence[Node], commits: int) -> Figures:
+    """A primary leads the order log. Any other writer may not: that costs a hop, and a receiver the leader's work."""
+    leader = nodes[0].leaders()[0]
+    members = sorted(nodes, key=lambda node: node.number != leader)
+    case = ", the writer leads the order log"
+    return (_percentiles("latency" + case, _latencies(members, members[:1], commits))
+            | _cpu_per_commit(members, commits // 2, case))
 
 
 def _insert(db: Database, numbers: Sequence[int]) -> None:
@@ -117,6 +126,8 @@ def _loads(members: Sequence[Member], options: argparse.Namespace) -> Figures:
     figures = _percentiles("latency, one writer", _latencies(members, members[:1], options.commits))
     if nodes:
         figures |= _cpu_per_commit(nodes, options.commits // 2)
+        if PRIMARY not in nodes[0].options:
+            figures |= _from_leader(nodes, options.commits)
     writers: Sequence[Member] = nodes
     if not nodes or PRIMARY in nodes[0].options:
         writers = [Server(members[0].db, number) for number in (1, 2, 3)]
