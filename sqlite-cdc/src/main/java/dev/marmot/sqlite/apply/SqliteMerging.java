@@ -21,9 +21,11 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.patch.RememberedRows;
 import dev.marmot.sqlite.patch.TableRules;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,7 +50,7 @@ final class SqliteMerging implements MergeTarget {
   private final long applied;
 
   private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
-  private final Map<Long, Boolean> alteredHere = new HashMap<>();
+  private final Map<TableSchema, Boolean> alteredHere = new IdentityHashMap<>();
 
   /** Hashes of the keys under which the mirror, read before the present entry, still has a row. */
   private final Set<Long> vacated = new HashSet<>();
@@ -232,12 +234,12 @@ final class SqliteMerging implements MergeTarget {
     if (!(row instanceof TableRow stored) || tracker.known().isEmpty()) {
       return false;
     }
-    long id = stored.table().schema().identity();
     return alteredHere.computeIfAbsent(
-        id,
+        stored.table().schema(),
         it ->
             !Objects.equals(
-                tracker.known().get().tables().get(it), tracker.ordered().tables().get(it)));
+                tracker.known().get().tables().get(it.identity()),
+                tracker.ordered().tables().get(it.identity())));
   }
 
   @Override

@@ -6,8 +6,7 @@ import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.FirstHashes;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.ddl.state.Header;
+import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.snapshot.StagedStore;
 import java.nio.file.Path;
@@ -29,9 +28,7 @@ record OrderedCopy(WriteSide side, StagedStore store) {
     Bookkeeping.create(connection, new SecureRandom()); // an older version made fewer tables
     FirstHashes.take(connection, options, true);
     var unused = hooks.install(connection, true, 0);
-    // Only Marmot changes this file, so the application's schema is still the one that is known.
-    Statements.execute(
-        connection, "UPDATE __marmot_schema SET cookie=" + Header.read(connection).cookie());
+    SchemaMemory.keepKnown(connection);
     BookkeepingMemory memory = BookkeepingMemory.load(connection, options.clock());
     WriteSide side = WriteSide.open(connection, hooks, memory, true, options);
     return new OrderedCopy(side, new StagedStore(connection, side, hooks, options, memory.state()));

@@ -106,6 +106,15 @@ public final class SqlTokens {
     }
   }
 
+  /** The place of the first opening bracket, which must exist. */
+  public static int firstBracket(List<Token> tokens) {
+    int open = 0;
+    while (!tokens.get(open).symbol('(')) {
+      open++;
+    }
+    return open;
+  }
+
   /** Behind the brackets that open here; the same place if none do. */
   public static int afterBrackets(List<Token> tokens, int open) {
     int depth = 0;

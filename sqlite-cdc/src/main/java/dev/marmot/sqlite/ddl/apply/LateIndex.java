@@ -41,10 +41,7 @@ record LateIndex(
   /** Empty where no row can be written to itself without a new key. */
   static Optional<LateIndex> of(MigratedTable table, String name, String sql) {
     List<Token> tokens = SqlTokens.of(sql);
-    int open = 0;
-    while (!tokens.get(open).symbol('(')) {
-      open++;
-    }
+    int open = SqlTokens.firstBracket(tokens);
     int close = SqlTokens.afterBrackets(tokens, open);
     List<Token> indexed = tokens.subList(open + 1, close - 1);
     String begin = SqlTokens.text(sql, tokens.subList(0, close));

@@ -59,10 +59,7 @@ public final class UniqueRules {
       }
       List<Token> tokens = SqlTokens.of(object.sql());
       if (isUnique(tokens.get(1))) {
-        int list = 0;
-        while (!tokens.get(list).symbol('(')) {
-          list++;
-        }
+        int list = SqlTokens.firstBracket(tokens);
         rules.add(rule(tokens.subList(list, tokens.size()), table, text));
       }
     }

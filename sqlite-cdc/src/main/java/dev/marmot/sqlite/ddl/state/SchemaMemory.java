@@ -115,4 +115,10 @@ public final class SchemaMemory {
                         + " changes do not replicate; start all nodes with the same options",
                     null));
   }
+
+  /** Only Marmot has changed the file's schema, so the application's is still the known one. */
+  public static void keepKnown(Connection connection) throws SQLException {
+    Statements.execute(
+        connection, "UPDATE main.__marmot_schema SET cookie=" + Header.read(connection).cookie());
+  }
 }

@@ -60,10 +60,7 @@ public final class SpareIndexes {
   private static boolean isSpare(
       SchemaObject index, @Nullable MigratedTable table, Set<List<String>> references) {
     List<Token> tokens = SqlTokens.of(index.sql());
-    int open = 0;
-    while (!tokens.get(open).symbol('(')) {
-      open++;
-    }
+    int open = SqlTokens.firstBracket(tokens);
     if (table == null
         || tokens.get(1).is("UNIQUE")
         || SqlTokens.afterBrackets(tokens, open) < tokens.size()
@@ -104,7 +101,7 @@ public final class SpareIndexes {
     for (SchemaObject index : omitted(mirror, SchemaMemory.ofSnapshot(mirror).schema())) {
       Statements.execute(mirror, "DROP INDEX IF EXISTS main." + Sql.quote(index.name()));
     }
-    keepKnown(mirror);
+    SchemaMemory.keepKnown(mirror);
   }
 
   /** Gives a copy of a mirror all indexes of its schema. In a transaction. */
@@ -121,12 +118,7 @@ public final class SpareIndexes {
         }
       }
       Statements.execute(copy, "DROP TABLE main." + MARKER);
-      keepKnown(copy);
+      SchemaMemory.keepKnown(copy);
     }
-  }
-
-  private static void keepKnown(Connection connection) throws SQLException {
-    Statements.execute(
-        connection, "UPDATE main.__marmot_schema SET cookie=" + Header.read(connection).cookie());
   }
 }
