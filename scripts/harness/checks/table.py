@@ -110,7 +110,7 @@ CHECKS = (
           [Run(CI, 40, "--app trac --failovers 2"), Run(CAMPAIGNS, 3000, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
-          [Run(CI, 70, "membership restarts backups --seed 1"), Run(CAMPAIGNS, 900)]),
+          [Run(CI, 110, "membership restarts backups staging-losses --seed 1"), Run(CAMPAIGNS, 900)]),
     Check("directory-rules", "the simulation of a directory fails without each of its rules",
           "mvn -B package -pl node/directory -am -Dtest=DirectorySimulationTest,ChangedPagesTest", [*BUILD, *SQLCIPHER],
           [Run(EXTENDED, 180)]),

@@ -9,11 +9,11 @@ import time
 from pathlib import Path
 from typing import Callable
 
-from .. import command
+from .. import command, power
 from ..cluster import Cluster, introduce
 from ..network import LIBC
-from ..node import Node, free_ports, wait
-from ..program import failures
+from ..node import Node, free_ports, marmot, wait
+from ..program import failures, kill_together
 from ..tools import output
 from .directory import listing
 
@@ -245,6 +245,14 @@ def backups(home: Path, chance: random.Random) -> None:
         cluster.start(LIMIT)
         expect_equal("all servers are lost, and restore themselves", servers, files)
 
+        primary = primary_of(servers)
+        work_on(primary, chance)
+        primary.tell("restore", str(home / "backup.db"), "--yes")
+        expect_equal("a backup is restored into the running cluster", servers, files)
+        kept, = Path(primary.raft, f"node-{primary.number}", "before-restore").glob("*.db")
+        command.expect("what is set aside", f"has {primary.status()['directory']['setAsideBytes']} bytes",
+                       f"has {kept.stat().st_size} bytes")
+
 
 def staging(home: Path, chance: random.Random) -> None:
     """Large files beside the Raft logs: their primary is killed, and a store is removed and added again."""
@@ -295,6 +303,47 @@ def staging(home: Path, chance: random.Random) -> None:
         command.expect("set aside", str(primary.set_aside()), "unconfirmed")
         restart(*storing)
         expect_stored("with the store again", 2)
+
+
+def staging_losses(home: Path, chance: random.Random) -> None:
+    """A confirmed large file survives power cuts that follow at once, with and without its primary."""
+    servers = [Server(number, home) for number in range(1, 4)]
+    preloaded = power.library(str(home))
+    for server in servers:
+        server.disk = power.Disk(server.home, preloaded)
+    introduce(servers)
+
+    def upload_and_cut(name: str) -> tuple[Server, dict[str, str]]:
+        primary = primary_of(servers)
+        (home / name).write_bytes(chance.randbytes(24 * MIB))
+        (home / name).rename(primary.data / name)
+        files = listing(primary.data)
+        primary.confirm()
+        kill_together(servers)
+        for server in servers:
+            server.disk.lose_power(chance)
+        return primary, files
+
+    with Cluster(servers) as cluster:
+        cluster.start(LIMIT)
+        for number in range(4):
+            primary, files = upload_and_cut(f"upload-{number}")
+            standbys = [server for server in servers if server is not primary]
+            if number % 2:
+                Cluster(standbys).start(LIMIT)
+                expect_equal("only the standbys return", standbys, files)
+                primary.start()
+            else:
+                cluster.start(LIMIT)
+            expect_equal("all return", servers, files)
+
+        cluster.kill_all()
+        last = standbys[0]
+        logged = sum(path.stat().st_size for path in Path(last.raft).rglob("log_*"))
+        command.expect("the files travelled beside the Raft logs", str(0 < logged < 24 * MIB), "True")
+        marmot("recover", "--force-new-cluster", str(last.data), f"--raft-path={last.raft}", "--yes")
+        Cluster([last]).start(LIMIT)
+        expect_equal("a standby recovers alone", [last], files)
 
 
 def isolate_mounts() -> None:
@@ -422,7 +471,7 @@ def large_files(home: Path, chance: random.Random) -> None:
 SCENARIOS: dict[str, Callable[[Path, random.Random], None]] = {
     "membership": membership, "restarts": restarts, "unmount": unmount, "full-disk": full_disk,
     "backups": backups, "many-files": many_files, "large-files": large_files, "growth": growth,
-    "staging": staging}
+    "staging": staging, "staging-losses": staging_losses}
 
 
 def main() -> None:
