@@ -50,7 +50,7 @@ public final class SnapshotFile {
   public static SnapshotInfo save(
       SqliteSnapshot snapshot, Path target, String version, Instant time, boolean replace) {
     Path next = beside(target);
-    String what = "save the snapshot " + target;
+    String what = "save the backup " + target;
     return attempt(
         what,
         next,
@@ -76,7 +76,7 @@ public final class SnapshotFile {
     Path next = beside(target);
     var unused =
         attempt(
-            "save the snapshot " + target,
+            "save the backup " + target,
             next,
             () -> {
               appear(Files.move(finished, next), target, replace);

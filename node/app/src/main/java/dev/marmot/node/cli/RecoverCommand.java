@@ -141,7 +141,7 @@ final class RecoverCommand implements Callable<Integer> {
               .formatted(reached));
     } else {
       text.append(
-          "its file is %s of the order log; %d changes in it are not replicated yet and will be%n"
+          "its file is %s of the order log; its %d pending changes are kept%n"
               .formatted(reached, findings.pending()));
     }
     if (!findings.incomplete().isEmpty()) {

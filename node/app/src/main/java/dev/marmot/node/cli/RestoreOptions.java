@@ -75,7 +75,7 @@ final class RestoreOptions {
                       .append(environment.terminal().isPresent() ? Terminal.LINE_ANEW : "")
                       .println("warning: " + it));
       environment.err().flush();
-      return "position %d of %s in history %s, from the snapshot at position %d"
+      return "position %d of %s in history %s, from the stored snapshot at position %d"
           .formatted(
               done.position(), done.time(), done.snapshot().history(), done.snapshot().position());
     } catch (AmbiguousStoreException e) {

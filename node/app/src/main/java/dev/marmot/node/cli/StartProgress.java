@@ -8,6 +8,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.DirectoryStatus;
+import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.RunningWork;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.raft.JobThread;
@@ -31,6 +32,9 @@ record StartProgress(Environment environment, Map<String, String> options, List<
 
   /** Without a terminal, a line is printed after so many polls. */
   private static final int POLLS_PER_LINE = 12;
+
+  /** Within so many polls, a node has asked the other members how they are. */
+  private static final int POLLS_FOR_MEMBERS = 12;
 
   private static final Pattern AMOUNT = Pattern.compile("([0-9]{1,12}) of ([0-9]{1,12}) MiB");
 
@@ -76,10 +80,14 @@ record StartProgress(Environment environment, Map<String, String> options, List<
   void await(Runnable check) {
     try (PaneClient node = new InstalledNode(environment).open(options)) {
       String shown = "";
+      int readyPolls = 0;
       for (int poll = 1; ; poll++) {
         Thread.sleep(POLL_MILLIS); // a service is another process, so its status is polled
         StatusReply status = status(node, check);
         if (isReady(status)) {
+          if (mayBeOutdated(status) && ++readyPolls < POLLS_FOR_MEMBERS) {
+            continue;
+          }
           ready(status);
           return;
         }
@@ -116,6 +124,13 @@ record StartProgress(Environment environment, Map<String, String> options, List<
                   : String.valueOf(e.getMessage()))
           .build();
     }
+  }
+
+  /** A member that has just become ready is not counted until it is asked again. */
+  private static boolean mayBeOutdated(StatusReply status) {
+    return status.getToleratedFailures() == 0
+        && status.getMembersCount() > 2
+        && status.getMembersList().stream().allMatch(MemberStatus::getReachable);
   }
 
   /** Its count of tolerated failures is too low until it has asked every member once. */

@@ -91,7 +91,9 @@ abstract class StoreCommand implements Callable<Integer> {
       }
       StringBuilder text = new StringBuilder();
       table.appendTo(text);
-      return all.isEmpty() ? "no snapshot in " + archive.store() : text.toString().stripTrailing();
+      return all.isEmpty()
+          ? "no stored snapshot in " + archive.store()
+          : text.toString().stripTrailing();
     }
   }
 

@@ -321,7 +321,7 @@ class CoreTasksTest {
   @Test
   void misspeltStore_isNotEmpty() throws IOException {
     Path store = Files.createDirectory(directory.resolve("store"));
-    assertThat(marmot("snapshot list " + store)).startsWith("0 no snapshot");
+    assertThat(marmot("snapshot list " + store)).startsWith("0 no stored snapshot");
     assertThat(marmot("snapshot list " + store + "x"))
         .startsWith("1")
         .contains("no such directory");

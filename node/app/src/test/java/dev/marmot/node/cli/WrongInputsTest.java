@@ -145,7 +145,7 @@ class WrongInputsTest {
         wrong("join --to localhost:1 --pane $pane", 2, "cannot join through .*\\(run --follow\\)"),
         wrong("snapshot save $dir/none/s --pane $pane", 2, "in an existing directory"),
         wrong("snapshot save $dir/plain --pane $pane", 2, "there is a file; give another path"),
-        wrong("snapshot save $dir/plain --replace --pane $pane", 2, "is not a saved snapshot"));
+        wrong("snapshot save $dir/plain --replace --pane $pane", 2, "is not a backup file"));
   }
 
   private static Stream<Wrong> files() {

@@ -55,7 +55,7 @@ final class NodeProcess {
   /** The same node as a witness, not started. */
   NodeProcess asWitness() {
     List<String> changed = new ArrayList<>(options);
-    changed.removeIf(option -> option.startsWith("--db-path="));
+    changed.removeIf(option -> option.startsWith("--db-path=") || option.startsWith("--exec="));
     changed.add("--witness");
     return new NodeProcess(id, directory, panePort, changed);
   }

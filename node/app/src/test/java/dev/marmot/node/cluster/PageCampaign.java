@@ -147,7 +147,7 @@ class PageCampaign {
             new Cluster(
                 directory,
                 "CREATE TABLE t(id INTEGER PRIMARY KEY);",
-                List.of("--writers=primary", "--shards=2"));
+                List.of("--writers=primary", "--shards=2", "--exec=exec sleep infinity"));
         Browser page = new Browser(1280, false)) {
       Files.delete(cluster.node(3).database());
       var unused = cluster.replace(cluster.node(3).asWitness());
@@ -178,6 +178,7 @@ class PageCampaign {
         page.find("dialog button.main").click();
         page.shows("#verdict", "n" + id + " is the primary");
       }
+      page.shows("#node-2", "runs only on the primary");
       page.open("http://127.0.0.1:" + cluster.node(3).panePort() + "/");
       cluster.node(1).kill();
       page.shows("#verdict", "n2 is the primary");

@@ -112,11 +112,11 @@ class VerifyCampaign {
         .isEqualTo(
             new Run(
                 2,
-                "marmot: cannot save the snapshot "
+                "marmot: cannot save the backup "
                     + file
                     + ": there is a file; give another path, or --replace"));
     Run foreign = Run.marmot(third, "snapshot", "save", third.database().toString(), "--replace");
-    assertThat(foreign.text()).contains("is not a saved snapshot");
+    assertThat(foreign.text()).contains("is not a backup file");
     assertThat(foreign.exitCode()).isEqualTo(2);
     assertThat(Run.marmot(third, "snapshot", "save", file, "--replace").exitCode()).isZero();
 

@@ -78,7 +78,7 @@ record DirectoryStore(Path root) implements ObjectStore {
     try (Stream<Path> files = Files.list(root)) {
       if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
         throw new IOException(
-            "the directory has other files, and no snapshots; give the directory of --snapshot-store");
+            "the directory has other files, and no stored snapshots; give the directory of --snapshot-store");
       }
     }
   }

@@ -209,8 +209,8 @@ public final class Retrieval {
   public StoredFile base(RestorePoint point) throws IOException {
     String why =
         holdings.snapshots().isEmpty()
-            ? "it has no snapshot; check the URL"
-            : "it has no snapshot at or before that point; see marmot snapshot list";
+            ? "it has no stored snapshot; check the URL"
+            : "it has no stored snapshot at or before that point; see marmot snapshot list";
     return point
         .base(holdings)
         .orElseThrow(() -> archive.failure("restore from", new IOException(why)));
@@ -234,7 +234,8 @@ public final class Retrieval {
           file,
           (index, part) -> {
             progress.accept(
-                "downloading part %d of %d of the snapshot".formatted(index + 1, parts.size()));
+                "downloading part %d of %d of the stored snapshot"
+                    .formatted(index + 1, parts.size()));
             try (InputStream in = archive.packing().unpack(part)) {
               in.transferTo(out);
             }
@@ -242,7 +243,7 @@ public final class Retrieval {
     }
     if (Files.size(file) != known.bytes() || checksum.getValue() != known.checksum()) {
       throw new IOException(
-          "parts of %s are missing or damaged; delete that file, and the snapshot before it is used"
+          "parts of %s are missing or damaged; delete that file, and the stored snapshot before it is used"
               .formatted(snapshot.name()));
     }
     return known;

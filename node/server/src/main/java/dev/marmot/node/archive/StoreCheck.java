@@ -48,7 +48,7 @@ public record StoreCheck(Archive archive, Path beside) {
     StoredFile snapshot =
         holdings
             .newest(it -> it.history().equals(history))
-            .orElseThrow(() -> new DamagedFileException(history, "has no snapshot"));
+            .orElseThrow(() -> new DamagedFileException(history, "has no stored snapshot"));
     try {
       check(holdings, snapshot);
     } catch (DamagedFileException e) {

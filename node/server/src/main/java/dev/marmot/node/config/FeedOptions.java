@@ -149,7 +149,7 @@ public final class FeedOptions {
             .ifPresent(
                 text ->
                     values.fault(
-                        option, "needs snapshot-store, which says where snapshots are kept", text));
+                        option, "needs snapshot-store, which says where backups are kept", text));
       }
     }
     return archive("snapshot-store", packing)

@@ -56,7 +56,7 @@ public final class DirectoryBackups implements BackupSource {
     if (replica.view().state().getCuts() == 0) {
       throw new ControlException(
           Kind.UNAVAILABLE,
-          "cannot save a snapshot: this node has not received the cluster's files yet; see `marmot status`");
+          "cannot save a backup: this node has not received the cluster's files yet; see `marmot status`");
     }
     Duration patience = timeout.orElse(STANDSTILL);
     task.step(SnapshotSaver.WAITING);
@@ -120,7 +120,7 @@ public final class DirectoryBackups implements BackupSource {
     try {
       var unused = result.get(patience.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
-      throw new IOException("cannot save a snapshot: " + Failures.reason(e), e);
+      throw new IOException("cannot save a backup: " + Failures.reason(e), e);
     } catch (TimeoutException e) {
       throw timedOut(otherwise, patience);
     }
@@ -129,7 +129,7 @@ public final class DirectoryBackups implements BackupSource {
   private static ControlException timedOut(String what, Duration patience) {
     return new ControlException(
         Kind.TIMEOUT,
-        "cannot save a snapshot on this node: %s within %.1f s; see `marmot status` and `marmot verify`, or ask another node"
+        "cannot save a backup on this node: %s within %.1f s; see `marmot status` and `marmot verify`, or ask another node"
             .formatted(what, patience.toMillis() / 1e3));
   }
 

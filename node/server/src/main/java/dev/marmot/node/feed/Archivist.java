@@ -110,7 +110,7 @@ final class Archivist {
             () ->
                 new ControlException(
                     Kind.INVALID,
-                    "cannot save a snapshot: this node has no snapshot-store; name a file"))
+                    "cannot save a backup: this node has no snapshot-store; name a file"))
         .save(request);
   }
 

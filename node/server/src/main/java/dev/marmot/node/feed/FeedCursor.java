@@ -90,7 +90,7 @@ final class FeedCursor implements RetainedChanges.Place {
             > Math.max(LEAST_ROOM, parts.config().feed().mostBytes())) {
       throw new ControlException(
           Kind.TIMEOUT,
-          "cannot finish the snapshot: too much was written meanwhile; read faster, or raise feed-max-size");
+          "cannot finish the feed snapshot: too much was written meanwhile; read faster, or raise feed-max-size");
     }
   }
 

@@ -66,7 +66,7 @@ public record DatabaseBackups(Replicator replicator, String version) implements 
             || (timeout.isEmpty() && now - moved > STANDSTILL.toNanos())) {
           throw new ControlException(
               Kind.TIMEOUT,
-              ("cannot save a snapshot: this node's pending writes were not replicated within %.1f s, which needs a majority of the nodes; see `marmot status`."
+              ("cannot save a backup: this node's pending writes were not replicated within %.1f s, which needs a majority of the nodes; see `marmot status`."
                       + " To copy the file as it is, pending writes included, use the .backup command of sqlite3")
                   .formatted((now - began) / 1e9));
         }

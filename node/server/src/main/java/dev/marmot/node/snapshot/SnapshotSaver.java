@@ -43,7 +43,7 @@ public final class SnapshotSaver implements AutoCloseable {
   public SnapshotSaver(String name, BackupSource source, LongWork work) {
     this.work = work;
     this.source = source;
-    this.job = new SingleJob(name + "-backup", "save a snapshot", "one is being saved");
+    this.job = new SingleJob(name + "-backup", "save a backup", "one is being saved");
   }
 
   /** When it has last saved one since its start; 0 for never. */
@@ -97,7 +97,7 @@ public final class SnapshotSaver implements AutoCloseable {
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ControlException(
-                Kind.UNAVAILABLE, "cannot save a snapshot: this node is stopping", e);
+                Kind.UNAVAILABLE, "cannot save a backup: this node is stopping", e);
           }
         });
   }
@@ -106,7 +106,7 @@ public final class SnapshotSaver implements AutoCloseable {
     String message = String.valueOf(e.getMessage());
     return new ControlException(
         Kind.FAILED,
-        message.startsWith("cannot ") ? message : "cannot save a snapshot: " + FileFaults.advice(e),
+        message.startsWith("cannot ") ? message : "cannot save a backup: " + FileFaults.advice(e),
         e);
   }
 
@@ -126,7 +126,7 @@ public final class SnapshotSaver implements AutoCloseable {
           .addKeyValue("file", saved.getFile())
           .addKeyValue("position", saved.getPositionIndex())
           .addKeyValue("bytes", saved.getBytes())
-          .log("snapshot saved");
+          .log("backup saved");
       savedMillis = System.currentTimeMillis();
       return saved;
     } finally {
@@ -137,7 +137,7 @@ public final class SnapshotSaver implements AutoCloseable {
   /** Refuses early what saving would refuse after the work, and what is no snapshot. */
   private Path target(SaveSnapshotRequest request) throws IOException {
     Path target = Path.of(request.getFile());
-    String what = "cannot save the snapshot " + target + ": ";
+    String what = "cannot save the backup " + target + ": ";
     Path directory = target.getParent();
     if (!target.isAbsolute() || directory == null || !Files.isDirectory(directory)) {
       throw new ControlException(
@@ -155,7 +155,7 @@ public final class SnapshotSaver implements AutoCloseable {
     if (Files.exists(target) && !source.isBackup(target)) {
       throw new ControlException(
           Kind.INVALID,
-          what + "the existing file is not a saved snapshot, and only snapshots are replaced");
+          what + "the existing file is not a backup file, and only those are replaced");
     }
     return target.normalize();
   }

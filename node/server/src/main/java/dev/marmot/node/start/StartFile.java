@@ -49,7 +49,7 @@ final class StartFile implements AutoCloseable {
   /** Gets the missing file from the snapshot store, which only a newcomer may, or from a member. */
   void download(boolean newcomer, List<Address> others) throws IOException {
     if (!(newcomer && new FromStore(config, progress).bring(others, directory.snapshots()))) {
-      log.atWarn()
+      (newcomer ? log.atInfo() : log.atWarn())
           .addKeyValue("database", config.database())
           .log("no database file: downloading a snapshot");
       new Introduction(config).bring(others, directory.snapshots(), placeholder, progress);
