@@ -70,7 +70,8 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
 
 def _cpu_per_commit(nodes: Sequence[Node], commits: int, case: str = "") -> Figures:
     """At half the usual rate."""
-    groups = {f"CPU time per commit and node{case}, ms": nodes, f"CPU time per commit and receiver{case}, ms": nodes[1:]}
+    groups = {f"CPU time per commit and node{case}, ms": nodes,
+              f"CPU time per commit and receiver{case}, ms": nodes[1:]}
     before = {name: cpu_seconds(group) for name, group in groups.items()}
     _commit_at_random(nodes[0].db, 0, multiprocessing.Event(), commits, COMMITS_PER_SECOND / 2)
     return {name: 1000 * (cpu_seconds(group) - before[name]) / commits for name, group in groups.items()}

@@ -50,7 +50,7 @@ final class SqliteMerging implements MergeTarget {
   private final long applied;
 
   private final Map<Long, Boolean> tablesWithInserts = new HashMap<>();
-  private final Map<TableSchema, Boolean> alteredHere = new IdentityHashMap<>();
+  private final IdentityHashMap<TableSchema, Boolean> alteredHere = new IdentityHashMap<>();
 
   /** Hashes of the keys under which the mirror, read before the present entry, still has a row. */
   private final Set<Long> vacated = new HashSet<>();
