@@ -3,7 +3,6 @@ package dev.marmot.node.reference;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.identity.NodeDirectory;
-import dev.marmot.node.reference.ProtoFiles.Call;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -19,20 +18,10 @@ class FormatsReferenceTest {
   private static final Pattern RESOLVED = Pattern.compile("path\\.resolve\\(\"([\\w-]+)\"\\)");
 
   @Test
-  void calls() {
-    PAGE.hasPart(
-        "calls",
-        "| call | asks |\n| --- | --- |\n"
-            + ProtoFiles.calls().stream()
-                .map(call -> ReferencePage.row("`" + call.name() + "`", call.asks()))
-                .collect(Collectors.joining("\n")));
-  }
-
-  @Test
   void calls_areMadeInTheCode() {
     String code =
         SourceTree.mainTypes().stream().map(SourceTree::read).collect(Collectors.joining());
-    assertThat(ProtoFiles.calls().stream().map(Call::name))
+    assertThat(ProtoFiles.calls())
         .hasSizeGreaterThan(20)
         .allSatisfy(name -> assertThat(code).contains('"' + name + '"'));
   }

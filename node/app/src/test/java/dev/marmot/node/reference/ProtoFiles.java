@@ -16,13 +16,9 @@ final class ProtoFiles {
 
   private ProtoFiles() {}
 
-  /** A call between nodes. Immutable. */
-  record Call(String name, String asks) {}
-
-  static List<Call> calls() {
-    return found(CALL)
-        .map(call -> new Call(call.group(1), call.group(2).replaceAll("\\n// ?", " ").strip()))
-        .toList();
+  /** The names of the calls between nodes. */
+  static List<String> calls() {
+    return found(CALL).map(call -> call.group(1)).toList();
   }
 
   /** The messages that carry the number of their format, each as {@code Name number}. */
