@@ -18,6 +18,7 @@ final class Session {
   private final ExecutorService thread;
   private final long startedNanos = System.nanoTime();
   private volatile boolean schemaAhead;
+  private volatile boolean asked;
   private volatile long usedNanos = startedNanos;
 
   /**
@@ -60,6 +61,7 @@ final class Session {
 
   /** Asks the reading on the thread, once it is there. */
   <T> CompletionStage<T> ask(Function<Reading, T> question) {
+    asked = true;
     usedNanos = System.nanoTime();
     return reading.thenApplyAsync(
         opened -> {
@@ -70,6 +72,10 @@ final class Session {
           }
         },
         thread);
+  }
+
+  boolean wasAsked() {
+    return asked;
   }
 
   /** For how long nobody has asked, and for how long it has been there. */

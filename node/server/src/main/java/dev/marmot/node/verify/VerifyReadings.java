@@ -39,6 +39,7 @@ public final class VerifyReadings implements AutoCloseable {
   private static final Duration IDLE = Duration.ofMinutes(2);
   private static final Duration LONGEST = Duration.ofMinutes(30);
   private static final Duration LOOK = Duration.ofSeconds(5);
+  private static final Duration STANDSTILL = Duration.ofSeconds(1);
 
   private final SqliteReplicaStore store;
   private final Supplier<Optional<String>> obstacle;
@@ -149,7 +150,31 @@ public final class VerifyReadings implements AutoCloseable {
     }
     Session session = new Session(thread);
     sessions.put(id, session);
+    endIfUnasked(id, Long.MIN_VALUE);
     return session;
+  }
+
+  /**
+   * A node that catches up passes the fences of comparisons that ended without it. Their readings
+   * would stall it: an application's {@code TRUNCATE} checkpoint holds the write lock until they
+   * close. A question is sent before its fence, but may queue behind other traffic, so a reading
+   * stays for as long as the file advances.
+   *
+   * @param before the file's position at the previous look
+   */
+  private synchronized void endIfUnasked(String id, long before) {
+    Session session = sessions.get(id);
+    if (session == null || session.wasAsked() || thread.isShutdown()) {
+      return;
+    }
+    long position = store.state().position();
+    if (position == before) {
+      end(id);
+    } else {
+      var unused =
+          thread.schedule(
+              () -> endIfUnasked(id, position), STANDSTILL.toNanos(), TimeUnit.NANOSECONDS);
+    }
   }
 
   private synchronized void end(String id) {
@@ -217,8 +242,8 @@ public final class VerifyReadings implements AutoCloseable {
   public void close() {
     synchronized (this) {
       List.copyOf(sessions.keySet()).forEach(this::end);
+      thread.shutdown();
     }
-    thread.shutdown();
     try {
       if (!thread.awaitTermination(10, TimeUnit.SECONDS)) {
         log.atWarn().log("a reading is still being hashed while the node closes");
