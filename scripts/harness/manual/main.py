@@ -11,7 +11,8 @@ from pathlib import Path
 from .page import steps_of, with_ports
 from .session import ROOT, output_file, run
 
-PAGES = ("README.md", "docs/getting-started.md", "docs/concepts/*.md", "docs/guides/*.md", "docs/operations/*.md")
+PAGES = ("README.md", "docs/getting-started.md", "docs/concepts/*.md", "docs/guides/*.md", "docs/operations/*.md",
+         "docs/reference/sqlite.md")
 
 
 def main() -> None:
