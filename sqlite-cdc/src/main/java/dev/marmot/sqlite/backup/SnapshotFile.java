@@ -143,7 +143,7 @@ public final class SnapshotFile {
    * {@link SnapshotFileException} when it is not.
    */
   public static SnapshotInfo inspect(Path file) {
-    String what = "use the snapshot " + file;
+    String what = "use the backup " + file;
     return attempt(
         what,
         null,
@@ -162,7 +162,7 @@ public final class SnapshotFile {
                 what,
                 "its rows are not those that were saved (tables "
                     + differing.keySet()
-                    + "); take another snapshot");
+                    + "); use another backup");
           }
           return info;
         });
@@ -234,7 +234,7 @@ public final class SnapshotFile {
   public static SnapshotInfo restore(Path file, Path target) {
     SnapshotInfo info = inspect(file);
     return restore(
-        "the snapshot " + file,
+        "the backup " + file,
         target,
         next -> {
           PrivateFiles.copy(file, next);
