@@ -118,8 +118,9 @@ final class FileFit implements Fit.Rules {
           : waiting;
     }
     // A version in flight may never be ordered, and then only this row could still be logged.
+    // A row that an earlier replacement has put here holds no write of this node.
     if (replaces
-        && (target.isInFlight(tx.row(local))
+        && ((seen.filter(local::sameContent).isEmpty() && target.isInFlight(tx.row(local)))
             || (ordered.tombstone() && target.keepsUpdatedRows(ordered.table())))) {
       return waiting;
     }
