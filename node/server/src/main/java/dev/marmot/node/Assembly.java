@@ -130,7 +130,6 @@ final class Assembly {
     Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(readings(store, replicator));
-    replicator.onFence(readings::fired);
     replicator.onOlderCopy(failed::accept);
     SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
@@ -358,10 +357,15 @@ final class Assembly {
   }
 
   private VerifyReadings readings(SqliteReplicaStore store, Replicator replicator) {
-    return new VerifyReadings(
-        self.value(),
-        store,
-        () -> replicator.mirror().lack().filter(MirrorGate.Lack::lost).map(MirrorGate.Lack::why));
+    VerifyReadings readings =
+        new VerifyReadings(
+            self.value(),
+            store,
+            () ->
+                replicator.mirror().lack().filter(MirrorGate.Lack::lost).map(MirrorGate.Lack::why));
+    replicator.onFence(readings::fired);
+    replicator.onInstall(readings::installed);
+    return readings;
   }
 
   private RegularVerify verify(NodeParts node, VerifyReadings readings) {

@@ -47,6 +47,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private final ReplicationParts parts;
   private volatile BiConsumer<Fence, Long> onFence = (fence, position) -> {};
   private volatile Consumer<RuntimeException> onOlderCopy = failure -> {};
+  private volatile Runnable onInstall = () -> {};
   private volatile Runnable onEntry = () -> {};
   private volatile Runnable onBehind = () -> {};
   private volatile Runnable onTerm = () -> {};
@@ -101,6 +102,11 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    */
   public void onFence(BiConsumer<Fence, Long> watcher) {
     onFence = watcher;
+  }
+
+  /** Sets who is told that a snapshot has replaced entries, and so perhaps fences. */
+  public void onInstall(Runnable watcher) {
+    onInstall = watcher;
   }
 
   /** Call before the raft logs are opened. */
@@ -349,7 +355,14 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
    * @return whether it was of use
    */
   public CompletionStage<Boolean> install(Snapshot snapshot) {
-    return ask("install", replication -> replication.install(snapshot));
+    return ask("install", replication -> replication.install(snapshot))
+        .thenApply(
+            used -> {
+              if (used) {
+                onInstall.run();
+              }
+              return used;
+            });
   }
 
   /** Adds on the applier's thread what other nodes' conflict logs have and this one lacks. */

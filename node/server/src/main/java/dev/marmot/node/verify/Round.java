@@ -32,10 +32,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** One comparison of all nodes at one position. Confined to the verifier's thread. */
 final class Round implements AutoCloseable {
+  private static final int MOST_ATTEMPTS = 5;
+
   private final int self;
   private final List<Member> members;
   private final VerifyCalls calls;
@@ -103,10 +106,27 @@ final class Round implements AutoCloseable {
     indexes = IndexComparison.of(replies, members.size());
   }
 
-  /** The same, with the search indexes. */
-  void compareAll(Consumer<Fence> fences, Duration wait) {
-    withIndexes = true;
-    compare(fences, wait);
+  /**
+   * The same, with the search indexes. It begins again if a node has missed the fence. The caller
+   * closes the result.
+   */
+  static Round compareAll(Supplier<Round> rounds, Consumer<Fence> fences, Duration wait) {
+    for (int attempt = 1; ; attempt++) {
+      Round round = rounds.get();
+      boolean last = false;
+      try {
+        round.withIndexes = true;
+        round.compare(fences, wait);
+        last = !round.missedFence() || attempt == MOST_ATTEMPTS;
+        if (last) {
+          return round;
+        }
+      } finally {
+        if (!last) {
+          round.close();
+        }
+      }
+    }
   }
 
   private void setFence(Consumer<Fence> fences) {
@@ -165,6 +185,10 @@ final class Round implements AutoCloseable {
               + new TreeSet<>(hashes.values().stream().map(TableHashes::position).toList())
               + "; report this");
     }
+  }
+
+  private boolean missedFence() {
+    return errors.values().stream().anyMatch(it -> it.contains(VerifyReadings.MISSED_FENCE));
   }
 
   boolean complete() {

@@ -55,6 +55,7 @@ final class Session {
     schemaAhead = true;
   }
 
+  /** Does nothing if the reading is there. */
   void failed(RuntimeException failure) {
     reading.completeExceptionally(failure);
   }

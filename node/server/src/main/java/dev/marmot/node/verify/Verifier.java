@@ -73,8 +73,7 @@ public final class Verifier implements AutoCloseable {
   private VerifyReply run(Duration wait, boolean repair, LongWork.Task task) {
     VerifyReply.Builder reply = VerifyReply.newBuilder();
     long sent;
-    try (Round round = new Round(raft, self, task, readings::reading)) {
-      round.compareAll(replicator::propose, wait);
+    try (Round round = compare(wait, task)) {
       VerifyReport report = noted(round.report());
       if (!repair || report.getEqual() || !round.complete()) {
         return reply.setReport(report).build();
@@ -88,10 +87,14 @@ public final class Verifier implements AutoCloseable {
     }
     long everything = ordered(sent, wait);
     log.atInfo().addKeyValue("rows", sent).addKeyValue("position", everything).log("repaired");
-    try (Round again = new Round(raft, self, task, readings::reading)) {
-      again.compareAll(replicator::propose, wait);
+    try (Round again = compare(wait, task)) {
       return reply.setReport(noted(again.report())).build();
     }
+  }
+
+  private Round compare(Duration wait, LongWork.Task task) {
+    return Round.compareAll(
+        () -> new Round(raft, self, task, readings::reading), replicator::propose, wait);
   }
 
   /** Waits until the rows that were sent again are on all nodes. */

@@ -33,6 +33,10 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class VerifyReadings implements AutoCloseable {
+  /** The node that compares recognises this answer, and sets another fence. */
+  static final String MISSED_FENCE =
+      "cannot compare: this node caught up by a snapshot meanwhile; verify again";
+
   private static final Logger log = LoggerFactory.getLogger(VerifyReadings.class);
   private static final int MOST = 6;
   private static final int REMEMBERED = 64;
@@ -96,6 +100,11 @@ public final class VerifyReadings implements AutoCloseable {
       log.atWarn().addKeyValue("position", position).setCause(e).log("no reading");
       session.failed(e);
     }
+  }
+
+  /** Fails the comparisons that wait for a fence: it may be among the entries that were skipped. */
+  public synchronized void installed() {
+    sessions.values().forEach(it -> it.failed(new IllegalStateException(MISSED_FENCE)));
   }
 
   /**

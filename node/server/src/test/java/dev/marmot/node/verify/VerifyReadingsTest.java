@@ -1,6 +1,7 @@
 package dev.marmot.node.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.VerifyFence;
@@ -15,6 +16,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -58,7 +60,8 @@ class VerifyReadingsTest {
 
   private CompletableFuture<?> ask(String id) {
     PeerMethod.Callee node =
-        (method, request, timeout) -> readings.handlers().get(method).handle(request);
+        (method, request, timeout) ->
+            Objects.requireNonNull(readings.handlers().get(method)).handle(request);
     return VerifyCalls.KEYS.call(
         node, VerifyKeysRequest.newBuilder().setId(id).build(), Duration.ofMinutes(1));
   }
@@ -83,6 +86,18 @@ class VerifyReadingsTest {
 
     assertThat(truncatesLog()).isTrue();
     assertThat(readings.reading("finished")).isEmpty();
+  }
+
+  @Test
+  void snapshot_failsOnlyTheComparisonsThatWaitForTheirFence() {
+    pass("passed");
+    CompletableFuture<?> skipped = ask("skipped");
+    ask("passed").join();
+
+    readings.installed();
+
+    assertThatThrownBy(skipped::join).hasRootCauseMessage(VerifyReadings.MISSED_FENCE);
+    assertThat(readings.reading("passed")).isPresent();
   }
 
   @Test
