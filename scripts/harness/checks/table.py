@@ -64,7 +64,7 @@ CHECKS = (
           [Run(CI, 10)]),
     Check("verify", "the README's command: unit tests, the simulator and a real cluster",
           "mvn -B verify", BUILD,
-          [Run(CI, 280)]),
+          [Run(CI, 240)]),
     Check("tests", 'the Java tests with the tag "ci", which take longer or need other programs',
           "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER],
           [Run(CI, 540)]),
