@@ -32,6 +32,11 @@ public interface StagedReplica extends AutoCloseable {
     return new long[0];
   }
 
+  /** The change log of the copy ended at this row, or before it. */
+  default long newestSeq() {
+    return Long.MAX_VALUE;
+  }
+
   /** Completes the copy; {@link #store} is closed. Call it when the copy is complete, once. */
   Snapshot seal();
 

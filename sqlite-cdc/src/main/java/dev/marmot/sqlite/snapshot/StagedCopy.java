@@ -22,10 +22,18 @@ final class StagedCopy implements StagedReplica {
   private final StagedStore store;
   private final long[] leftOut;
   private final long[] resent;
+  private final long newestSeq;
 
   private boolean open = true;
 
-  StagedCopy(Path file, Connection connection, StagedStore store, long[] leftOut, long[] resent) {
+  StagedCopy(
+      Path file,
+      Connection connection,
+      StagedStore store,
+      long[] leftOut,
+      long[] resent,
+      long newestSeq) {
+    this.newestSeq = newestSeq;
     this.resent = resent;
     this.file = file;
     this.connection = connection;
@@ -51,6 +59,11 @@ final class StagedCopy implements StagedReplica {
   @Override
   public long[] resent() {
     return resent.clone();
+  }
+
+  @Override
+  public long newestSeq() {
+    return newestSeq;
   }
 
   @Override

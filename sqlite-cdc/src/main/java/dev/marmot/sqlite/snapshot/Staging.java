@@ -277,6 +277,7 @@ public final class Staging {
       statement.execute("PRAGMA synchronous=OFF");
       side.begin(state, true);
       statement.execute("DELETE FROM main.__marmot_held_back");
+      long newestSeq = Statements.number(copy, "SELECT max(seq) FROM main.__marmot_change_log");
       LongStream.Builder resent = LongStream.builder();
       long[] leftOut;
       if (kind.becomesMirror()) {
@@ -309,7 +310,8 @@ public final class Staging {
           copy,
           new StagedStore(copy, side, hooks, options, state),
           leftOut,
-          resent.build().toArray());
+          resent.build().toArray(),
+          newestSeq);
     }
   }
 

@@ -96,7 +96,8 @@ public final class Donation implements AutoCloseable {
     try {
       StagedReplica staged = backup ? store.stageWithLargeRows() : store.stage();
       Missing missing =
-          new Missing(staged.store().state().file(), staged.leftOut(), staged.resent());
+          new Missing(
+              staged.store().state().file(), staged.leftOut(), staged.resent(), staged.newestSeq());
       Applier applier =
           new Applier(
               backup ? donor.self() : NOBODY, // own change sets settle what is pending in it
@@ -169,9 +170,22 @@ public final class Donation implements AutoCloseable {
       if (!applier.step() && !applier.settle()) {
         return false;
       }
+      forgetUnsentRows();
     }
     checkNoSeed();
     return true;
+  }
+
+  /**
+   * Where tables merge, a row that was inserted and deleted again is in no record. The copy has the
+   * ordered row under its key from the mirror.
+   */
+  private void forgetUnsentRows() {
+    if (missing.covered && staged.store().outlook().mirrorPhase().isPresent()) {
+      Set<Long> awaited = new HashSet<>(store.heldBackKeys());
+      awaited.addAll(staged.unknown());
+      missing.keyHashes.retainAll(awaited);
+    }
   }
 
   /** The copy decides as a mirror does, so where tables merge it must have every ordered row. */
@@ -209,9 +223,14 @@ public final class Donation implements AutoCloseable {
 
     private final Set<Long> resent = new HashSet<>();
     private final long donor;
+    private final long newestSeq;
     private boolean metSeed;
 
-    private Missing(long donor, long[] leftOut, long[] onlyResent) {
+    /** Whether a change set that no limit has cut has followed all that was pending. */
+    private boolean covered;
+
+    private Missing(long donor, long[] leftOut, long[] onlyResent, long newestSeq) {
+      this.newestSeq = newestSeq;
       Arrays.stream(onlyResent).forEach(resent::add);
       this.donor = donor;
       for (long keyHash : leftOut) {
@@ -227,6 +246,8 @@ public final class Donation implements AutoCloseable {
         }
       }
       if (placed.changes().file() == donor) {
+        covered |=
+            placed.changes().maxSeq() >= Math.max(newestSeq, placed.changes().newest().seq());
         placed.changes().rows().forEach(row -> keyHashes.remove(row.keyHash()));
         placed.moved().forEach(moved -> keyHashes.remove(moved.from().keyHash()));
       } else {
