@@ -61,6 +61,8 @@ public interface DecisionLog {
       CORRECTED,
       /** The origin's file has a new row, for which another one stands in the mirror. */
       JOINED,
+      /** The same, but the other row is a different one, which gets only the children. */
+      FOLLOWED,
       /** Under the rules of format 5: a row has got another reference. */
       MOVED,
       /** The same: it was written while another row of its table was rejected for a value. */
@@ -70,7 +72,7 @@ public interface DecisionLog {
 
       /** Whether it concerns only the origin's file. */
       public boolean isOfOrigin() {
-        return this == CORRECTED || this == JOINED;
+        return this == CORRECTED || this == JOINED || this == FOLLOWED;
       }
     }
   }

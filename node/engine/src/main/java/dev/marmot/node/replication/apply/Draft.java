@@ -210,6 +210,14 @@ final class Draft {
     return Optional.ofNullable(survivors.get(change));
   }
 
+  /** False if a removed row differs from its survivor, and only the rule "follow" links them. */
+  boolean isDuplicate(Change change, RowImage survivor) {
+    Conflict displaced = entries(change).get(Reason.DISPLACED);
+    return displaced == null
+        || displaced.isAbsorbed()
+        || target.areEqual(displaced.losing(), survivor);
+  }
+
   /** What the row that had a key before the change set is now. */
   Optional<RowImage> present(RowImage key) {
     return fit.formerly(key)

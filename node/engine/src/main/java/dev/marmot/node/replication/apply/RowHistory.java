@@ -228,8 +228,8 @@ final class RowHistory {
       long limit = before;
       Optional<Event> step =
           unseen(key)
-              .filter(it -> it.id() < limit && it.kind() != Event.Kind.JOINED)
-              .filter(it -> !isMark(it))
+              .filter(it -> it.id() < limit && !isMark(it))
+              .filter(it -> it.kind() != Event.Kind.JOINED && it.kind() != Event.Kind.FOLLOWED)
               .filter(it -> !it.kind().isOfOrigin() || isUnder(it.after(), hash))
               .reduce((older, newer) -> newer);
       if (step.isEmpty() || !isUnder(step.get().after(), hash)) {
@@ -304,8 +304,11 @@ final class RowHistory {
     RowImage wanted = change.wanted();
     Optional<RowImage> survivor = draft.survivor(change).flatMap(draft::present);
     if (survivor.isPresent()) {
-      boolean same = draft.departure(change).isPresent();
-      add(changes.file(), same ? Event.Kind.CORRECTED : Event.Kind.JOINED, wanted, survivor.get());
+      Event.Kind kind =
+          draft.departure(change).isPresent()
+              ? Event.Kind.CORRECTED
+              : draft.isDuplicate(change, survivor.get()) ? Event.Kind.JOINED : Event.Kind.FOLLOWED;
+      add(changes.file(), kind, wanted, survivor.get());
     } else if (!change.isDerived()
         && (wanted.tombstone() != row.tombstone() || matters(wanted, row))) {
       add(changes.file(), Event.Kind.CORRECTED, wanted, row);
