@@ -45,12 +45,16 @@ class VerifyCampaign {
       for (NodeProcess node : cluster.nodes()) {
         writers.add(Tools.python(LOAD, node.database(), stop, node.id()));
       }
-      equalNodes_areFoundEqual(cluster);
-      falsifiedRows_areFound_andRepaired(cluster);
-      snapshot_isSaved_inspected_andRestored(cluster, directory);
-      Files.createFile(stop);
-      for (Process writer : writers) {
-        assertThat(Tools.output(writer)).isEqualTo("done");
+      try {
+        equalNodes_areFoundEqual(cluster);
+        falsifiedRows_areFound_andRepaired(cluster);
+        snapshot_isSaved_inspected_andRestored(cluster, directory);
+        Files.createFile(stop);
+        for (Process writer : writers) {
+          assertThat(Tools.output(writer)).isEqualTo("done");
+        }
+      } finally {
+        writers.forEach(Process::destroyForcibly); // or Maven waits for them after a failure
       }
       absentNode_isNamed(cluster);
       runningCluster_isResetToASnapshot(cluster, directory);

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -114,6 +115,34 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
           tx, new Conflict(image.keyOnly(), self, changes.origin(), position, Reason.ROLLED_BACK));
     }
     return winner;
+  }
+
+  /**
+   * Logs the local rows that {@code verify --repair} is about to replace. The mirror cannot do
+   * that: it has the right rows, whatever has happened to the file.
+   */
+  void logRepaired(List<RowImage> effective, Applying applying, ProtocolRules rules) {
+    if (applying.own() || tx.merging().filter(it -> !it.isCopy()).isEmpty()) {
+      return;
+    }
+    RowStates states = new RowStates(tx, window, rules, applying);
+    for (RowImage sent : effective) {
+      if (!mayBeFromVerify(sent) || tx.row(sent).pending().isPresent()) {
+        continue;
+      }
+      ReplicaRow row = tx.row(sent);
+      int writer = states.race(sent, row).writer();
+      RowImage local = states.of(row, new RowState.Race(false, true, writer, null)).ordered();
+      if (local != null && !local.tombstone() && !local.sameContent(row.image())) {
+        Reason reason = sent.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
+        int origin = applying.changes().origin();
+        tx.conflict(new Conflict(local.plain(), writer, origin, applying.position(), reason));
+      }
+    }
+  }
+
+  private static boolean mayBeFromVerify(RowImage sent) {
+    return sent.over() && (RowRules.isBareTombstone(sent) || (sent.resent() && !sent.isRepair()));
   }
 
   /** Logs a pending row, in place of an older version that has lost in the same way. */

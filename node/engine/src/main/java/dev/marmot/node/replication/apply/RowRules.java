@@ -201,7 +201,9 @@ public final class RowRules {
     }
     whole.removeOrphans();
     decided.decide(rules, resends, slot);
-    addWriters(changes, decided.effective(whole.effective()), position, slot);
+    List<RowImage> effective = decided.effective(whole.effective());
+    resends.logRepaired(effective, applying, rules);
+    addWriters(changes, effective, position, slot);
     decided.writers(slot).forEach(this::addWriter);
     whole.write();
     decided.follow(self);

@@ -8,7 +8,9 @@ import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -214,6 +217,7 @@ final class MergeScriptsTest {
       case "declares" -> node.changePolicy(words[2]);
       case "restores" -> node.store().kept().putBack(node.conflicts().get(0).id());
       case "reunites" -> restoreUnit(node, words[2]);
+      case "repairs" -> repair(node, words[2].split(" ", -1));
       case "donates" -> donation = node.donate();
       case "installs" -> {
         try (Donation begun = Objects.requireNonNull(donation)) {
@@ -261,6 +265,17 @@ final class MergeScriptsTest {
             return 1;
           }
         });
+  }
+
+  private static void repair(MigratingNode node, String[] tableAndKeys) {
+    TableShape shape = new TableShape(tableAndKeys[0], false, List.of("id"), List.of());
+    List<RowImage> keys =
+        Stream.of(tableAndKeys)
+            .skip(1)
+            .map(id -> List.<SqliteValue>of(new SqliteValue.Int(Long.parseLong(id))))
+            .map(key -> new RowImage(shape, key, List.of(), true, false, 0))
+            .toList();
+    assertThat(node.store().resend(keys)).isEqualTo(keys.size());
   }
 
   private static void restoreUnit(MigratingNode node, String how) {
