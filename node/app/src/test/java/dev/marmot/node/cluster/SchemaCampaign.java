@@ -102,16 +102,15 @@ class SchemaCampaign {
     }
     Tools.sqlite(third.database(), REBUILD.replace("FROM t;", "FROM t WHERE id<>1;"));
     third.start();
-    await("the comparison with the other nodes")
+    await("the comparison with the other nodes, or with the snapshot that replaces the mirror")
         .atMost(Duration.ofSeconds(90))
         .untilAsserted(
             () -> {
-              assertThat(third.logText()).contains("differing=\"1\"");
+              assertThat(Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
+                  .isEqualTo("meanwhile");
               assertThat(third.get("/readyz").body()).doesNotContain("was not watching");
             });
     cluster.assertEqual();
-    assertThat(Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
-        .isEqualTo("meanwhile");
     assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
         .as("what the application itself removed is no conflict")
         .isEmpty();
