@@ -69,6 +69,7 @@
     <sqlite.version>3.54.1.0</sqlite.version>
     <!-- Most tests are over before the second compiler has paid off. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
+    <test.quiet>true</test.quiet>
     <!-- A JUnit tag expression; see the profiles "ci", "slow" and "named-tests". -->
     <test.tags>!ci &amp; !slow</test.tags>
     <uplot.version>1.6.30</uplot.version>
@@ -416,7 +417,7 @@
             <forkCount>2</forkCount>
             <groups>${test.tags}</groups>
             <!-- Tests provoke failures, whose logs go to target/surefire-reports. -->
-            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <redirectTestOutputToFile>${test.quiet}</redirectTestOutputToFile>
             <!-- The longest classes have late names, and should begin early. -->
             <runOrder>reversealphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>

@@ -32,7 +32,7 @@ def _run(task, module, tests, chosen):
     os.chdir(os.path.dirname(SCRIPTS))
     os.execvp("mvn", [
         "mvn", "-B", "-q", "-pl", module, "-am", "package", f"-Dtest={tests[chosen.seed is not None]}",
-        "-Dsurefire.failIfNoSpecifiedTests=false", "-Dsurefire.useFile=false", "-Dtest.jvm=-XX:+UseParallelGC",
+        "-Dsurefire.failIfNoSpecifiedTests=false", "-Dtest.quiet=false", "-Dtest.jvm=-XX:+UseParallelGC",
         *(f"-D{name}={value}" for name, value in vars(chosen).items() if value is not None)])
 
 
