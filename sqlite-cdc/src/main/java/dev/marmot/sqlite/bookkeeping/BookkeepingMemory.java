@@ -42,6 +42,9 @@ public final class BookkeepingMemory {
   /** Another: the position of the earliest snapshot that completes a rollback. */
   public static final String ROLLBACK = "rollback";
 
+  /** Another: the identity that the file had before it was adopted. */
+  public static final String FORMER_FILE = "former_file";
+
   private static final Logger log = LoggerFactory.getLogger(BookkeepingMemory.class);
 
   private final Map<String, String> meta = new ConcurrentHashMap<>();

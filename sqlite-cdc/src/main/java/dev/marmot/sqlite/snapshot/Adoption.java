@@ -11,6 +11,7 @@ import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.keys.KeyPolicy;
@@ -72,8 +73,11 @@ public final class Adoption {
       }
       statement.execute("BEGIN IMMEDIATE");
       HashTable.inheritChanged(connection, new SchemaReader().read(connection));
+      long former = Statements.number(connection, "SELECT file FROM main.__marmot_state");
       renew(connection, statement);
-      statement.execute("INSERT INTO main.__marmot_meta VALUES('" + MUST_INSTALL + "','1')");
+      statement.execute(
+          "INSERT INTO main.__marmot_meta VALUES('%s','1'),('%s','%s')"
+              .formatted(MUST_INSTALL, BookkeepingMemory.FORMER_FILE, former));
       statement.execute("COMMIT");
       return true;
     } catch (SQLException e) {

@@ -337,13 +337,13 @@ public final class FileWatch implements AutoCloseable {
   @GuardedBy("this")
   private Judgement judgement(Duration quiet) throws SQLException {
     try {
-      Optional<Content> quick = reader.reread();
+      Optional<Content> quick = reader.reread().map(this::withoutFormerMarks);
       if (quick.isPresent()
           && quick.get().after(content, committed(), quiet) == Judgement.FOLLOWS) {
         content = quick.get();
         return Judgement.FOLLOWS;
       }
-      Content now = reader.read();
+      Content now = withoutFormerMarks(reader.read());
       Judgement judgement = now.after(content, committed(), quiet);
       if (judgement == Judgement.FOLLOWS) {
         content = now;
@@ -352,6 +352,18 @@ public final class FileWatch implements AutoCloseable {
     } catch (SQLException e) { // a part of what a checkpoint writes looks damaged
       return SqliteError.isNoDatabase(e) ? Judgement.FOREIGN : Judgement.UNCLEAR;
     }
+  }
+
+  /**
+   * A reader can keep an adoption in the write-ahead log. The file itself then has its former
+   * identity, until a checkpoint brings the new one.
+   */
+  @GuardedBy("this")
+  private Content withoutFormerMarks(Content found) {
+    Optional<String> file = found.marks().map(it -> Long.toString(it.file()));
+    return content.marks().isEmpty() && file.equals(known.meta(BookkeepingMemory.FORMER_FILE))
+        ? new Content(found.schema(), Optional.empty())
+        : found;
   }
 
   /** A checkpoint tells nobody when it ends. Returns false when the thread is to end. */

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.FileInDoubtException;
+import dev.marmot.sqlite.snapshot.Adoption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -106,6 +110,31 @@ final class FileInDoubtTest extends WithReplicas {
     shell(command);
     assertThat(found.get(1, TimeUnit.MINUTES).what()).contains(what);
     assertNothingIsDone(a);
+  }
+
+  @Test
+  void anAdoptionThatAReaderKeepsInTheLog_isNoOverwrite() throws Exception {
+    Replica before = node(true);
+    before.store.close();
+    shell("cp node1.db unadopted.db");
+    Replica a;
+    try (Connection reader = DriverManager.getConnection("jdbc:sqlite:" + before.file);
+        Statement statement = reader.createStatement()) {
+      statement.execute("BEGIN");
+      statement.execute("SELECT count(*) FROM t");
+      assertThat(Adoption.adopt(before.file)).isTrue();
+      a = open(1);
+
+      assertThat(a.capture()).isEmpty();
+      assertThat(a.store.doubt()).isEmpty();
+    }
+
+    a.store.start("2 00");
+    Shell.run(a.file, "PRAGMA wal_checkpoint(PASSIVE)");
+    assertThat(a.capture()).isEmpty();
+    CompletableFuture<FileInDoubtException> found = watched(a);
+    shell("dd if=unadopted.db of=node1.db conv=notrunc status=none");
+    assertThat(found.get(1, TimeUnit.MINUTES).what()).contains("overwritten");
   }
 
   /** The former file is whole, too: it can be put back. */
