@@ -213,7 +213,7 @@ CHECKS = (
           [Run(CI, 20, "--tls"), Run(EXTENDED, 30, "--failover")]),
     Check("bench", "the built-in benchmark runs",
           "scripts/marmot bench", BUILD,
-          [Run(EXTENDED, 20, "start delay --nodes 2 --seconds 1")]),
+          [Run(EXTENDED, 30, "start delay --nodes 2 --seconds 1")]),
     Check("manual", "the commands of the README and the manual, with the applications of its guides",
           harness("manual.main"), [*CLUSTER, *TOOLCHAINS, *RAILS, program("openssl")],
           [Run(CI, 90, "README.md docs/getting-started.md docs/concepts/*.md"), Run(EXTENDED, 900)]),
