@@ -15,8 +15,13 @@ public interface RowWatcher {
    * @param image what came for it
    * @param before null when there was no row under its key
    * @param after null when there is none now
+   * @param vacated whether the row had made room, so that another one may have had its values since
    */
   void changed(
-      TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after)
+      TableSchema table,
+      RowImage image,
+      @Nullable StoredRow before,
+      @Nullable StoredRow after,
+      boolean vacated)
       throws SQLException;
 }

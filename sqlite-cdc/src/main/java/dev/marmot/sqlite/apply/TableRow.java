@@ -191,7 +191,7 @@ final class TableRow extends SqliteRow {
       if (result instanceof WriteResult.Stored) {
         in.side().merging().wrote(image());
       }
-      tell(before);
+      tell(before, vacated != null);
       return result;
     } catch (SQLException e) {
       throw open.failed(
@@ -204,7 +204,7 @@ final class TableRow extends SqliteRow {
     StoredRow before = before(null);
     remove();
     StoredRow vacated = in.vacated().remove(key());
-    tell(before == null ? vacated : before);
+    tell(before == null ? vacated : before, vacated != null);
   }
 
   /** What stood under the key; it is only read if somebody watches. */
@@ -213,13 +213,13 @@ final class TableRow extends SqliteRow {
   }
 
   /** The row is read again: a column that has another type by now changes what is written to it. */
-  private void tell(@Nullable StoredRow before) {
+  private void tell(@Nullable StoredRow before, boolean vacated) {
     RowWatcher watcher = in.side().watcher();
     List<SqliteValue> wanted = values;
     if (watcher != null && wanted != null) {
       open.run(
           "note a change for the feed",
-          () -> watcher.changed(table.schema(), image(), before, table.find(wanted)));
+          () -> watcher.changed(table.schema(), image(), before, table.find(wanted), vacated));
     }
   }
 

@@ -296,7 +296,11 @@ public final class Mirror implements FeedStore, AutoCloseable {
   }
 
   private void changed(
-      TableSchema table, RowImage image, @Nullable StoredRow before, @Nullable StoredRow after) {
+      TableSchema table,
+      RowImage image,
+      @Nullable StoredRow before,
+      @Nullable StoredRow after,
+      boolean vacated) {
     TableShape shape = shapes.computeIfAbsent(table, TableSchema::shape);
     RowImage old = before == null ? null : RowChange.image(shape, before, image.keyHash());
 
@@ -306,7 +310,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
       if (old == null) {
         cutter.add(new RowChange('c', now.keyOnly(), now));
-      } else if (!old.sameContent(now)) {
+      } else if (vacated || !old.sameContent(now)) { // a consumer may have removed a vacated row
         cutter.add(new RowChange('u', old, now));
       }
     } else if (old != null) {
