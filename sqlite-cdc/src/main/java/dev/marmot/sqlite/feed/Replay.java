@@ -7,6 +7,7 @@ import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.apply.SqliteMigration;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -30,6 +31,7 @@ import java.util.stream.Collectors;
  */
 public final class Replay implements AutoCloseable {
   private final OrderedCopy copy;
+  private final RemovedRows removed;
   private final Path file;
   private Optional<BackupSettings> settings = Optional.empty();
 
@@ -53,6 +55,7 @@ public final class Replay implements AutoCloseable {
         Statements.execute(connection, "PRAGMA main.journal_mode=MEMORY");
         copy = OrderedCopy.on(connection, options);
         Statements.execute(connection, "PRAGMA synchronous=OFF");
+        removed = new RemovedRows(copy.side());
       } catch (SQLException | RuntimeException e) {
         connection.close();
         throw e;
@@ -68,12 +71,16 @@ public final class Replay implements AutoCloseable {
         piece.getSchemaList().stream()
             .collect(Collectors.groupingBy(part -> part.getSearchIndexes().isEmpty()));
     indexes.addAll(parts.getOrDefault(false, List.of()));
-    migrate(parts.getOrDefault(true, List.of()), piece);
+    if (parts.containsKey(true)) {
+      putBackUnchanged(piece);
+      migrate(parts.get(true), piece);
+    }
     write(piece);
     if (piece.hasBackupSettings()) {
       settings = Optional.of(BackupSettings.parse(piece.getBackupSettings()));
     }
     if (piece.getLast()) {
+      putBackUnchanged(piece);
       migrate(List.copyOf(indexes), piece);
       indexes.clear();
     }
@@ -95,25 +102,74 @@ public final class Replay implements AutoCloseable {
     try (ApplyTransaction tx = copy.store().begin()) {
       for (RowChange change : RowChange.of(piece)) {
         tx.keyUsed(change.after(), false);
+        removed.changed(change.after());
         ReplicaRow row = tx.row(change.after());
         if (!change.after().tombstone()) {
-          row.colliders().forEach(ReplicaRow::delete); // they give up a unique value, and follow
+          for (ReplicaRow collider : row.colliders()) {
+            removed.remove(collider);
+          }
         }
-        if (row.write() instanceof WriteResult.Refused refused) {
-          throw new SqliteReplicationException(
-              "cannot restore a row of table %s at position %d: %s; restore to an earlier position"
-                  .formatted(change.after().table(), piece.getPosition(), refused.reason()),
-              null);
-        }
+        write(row, piece);
       }
       piece.getUsedKeysMap().forEach(copy.side().keys()::deleted);
       tx.commit();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("restore position " + piece.getPosition(), e);
     }
+  }
+
+  /** A feed of format 5 has no event for a row that gave up its unique value and got it back. */
+  private void putBackUnchanged(FeedPiece piece) {
+    if (!removed.any()) {
+      return;
+    }
+    try (ApplyTransaction tx = copy.store().begin()) {
+      removed.drain(
+          image -> {
+            ReplicaRow row = tx.row(image);
+            if (!row.colliders().isEmpty()) {
+              throw cannotRestore(row, piece, "the feed leaves two rows with one unique value");
+            } else if (isOnlyKey(image)) {
+              throw cannotRestore(
+                  row, piece, "it gave up a unique value, and is too large to keep");
+            }
+            write(row, piece);
+          });
+      tx.commit();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("restore position " + piece.getPosition(), e);
+    }
+  }
+
+  /** Of a row that is too large to read, an image has no other column. */
+  private boolean isOnlyKey(RowImage image) {
+    return image.values().size()
+        < copy.side().tables().shape(image.table()).orElseThrow().columns().size();
+  }
+
+  private static void write(ReplicaRow row, FeedPiece piece) {
+    if (row.write() instanceof WriteResult.Refused refused) {
+      throw cannotRestore(row, piece, refused.reason());
+    }
+  }
+
+  private static SqliteReplicationException cannotRestore(
+      ReplicaRow row, FeedPiece piece, String reason) {
+    return new SqliteReplicationException(
+        "cannot restore a row of table %s at position %d: %s; restore to an earlier position"
+            .formatted(row.image().table(), piece.getPosition(), reason),
+        null);
   }
 
   @Override
   public void close() {
-    copy.store().close();
+    try {
+      removed.close();
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("close the snapshot " + file, e);
+    } finally {
+      copy.store().close();
+    }
     settings.ifPresent(newer -> newer.replaceIn(file));
   }
 }
