@@ -75,6 +75,7 @@ class SchemaCampaign {
       assertThat(Run.marmot(cluster.node(1), "conflicts", "--json").text()).isEmpty();
       holdsUntilItIsTold(cluster);
       rowsThatARebuildLeftOutWhileMarmotWasStopped_goEverywhere(cluster);
+      rebuildAfterAnUnsentTypeChange_isComparedWithTheOtherNodes(cluster);
     }
   }
 
@@ -114,6 +115,34 @@ class SchemaCampaign {
     assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
         .as("what the application itself removed is no conflict")
         .isEmpty();
+  }
+
+  /** Neither the mirror nor a snapshot can find the row that this one leaves out. */
+  private static void rebuildAfterAnUnsentTypeChange_isComparedWithTheOtherNodes(Cluster cluster)
+      throws Exception {
+    Tools.sqlite(cluster.node(1).database(), "INSERT INTO t(id, v, n) VALUES(4, 'left out', 3);");
+    cluster.assertEqual();
+    NodeProcess third = cluster.node(3);
+    cluster.node(1).kill();
+    cluster.node(2).kill();
+    int logged = third.logText().length();
+    String asText = REBUILD.replace("n INT", "n TEXT");
+    Tools.sqlite(third.database(), asText);
+    await("the capture")
+        .until(() -> third.logText().substring(logged).contains("schema change captured"));
+    third.kill();
+    Tools.sqlite(third.database(), asText.replace("FROM t;", "FROM t WHERE id<>4;"));
+    cluster.start();
+    await("the comparison with the other nodes")
+        .atMost(Duration.ofSeconds(90))
+        .untilAsserted(
+            () -> {
+              assertThat(third.logText().substring(logged)).contains("differing=\"1\"");
+              assertThat(third.get("/readyz").body()).doesNotContain("was not watching");
+            });
+    cluster.assertEqual();
+    assertThat(Tools.sqlite(cluster.node(2).database(), "SELECT v, typeof(n) FROM t;"))
+        .isEqualTo("meanwhile|text");
   }
 
   /** The third node waits with a change of the first, and still sends what it writes itself. */
