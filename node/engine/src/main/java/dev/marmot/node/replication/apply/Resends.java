@@ -127,10 +127,10 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
     }
     RowStates states = new RowStates(tx, window, rules, applying);
     for (RowImage sent : effective) {
-      if (!mayBeFromVerify(sent) || tx.row(sent).pending().isPresent()) {
+      ReplicaRow row = mayBeFromVerify(sent) ? tx.row(sent) : null;
+      if (row == null || row.pending().isPresent()) {
         continue;
       }
-      ReplicaRow row = tx.row(sent);
       int writer = states.race(sent, row).writer();
       RowImage local = states.of(row, new RowState.Race(false, true, writer, null)).ordered();
       if (local != null && !local.tombstone() && !local.sameContent(row.image())) {
