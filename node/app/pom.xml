@@ -129,7 +129,6 @@
           <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <axe.version>${axe.version}</axe.version>
-            <first.port>${surefire.forkNumber}0000</first.port>
           </systemPropertyVariables>
         </configuration>
         <executions>

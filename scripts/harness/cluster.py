@@ -3,7 +3,8 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from .node import Node, free_ports, wait
+from .node import Node, wait
+from .ports import free_ports
 from .program import ProgramEnded, failures, kill_together
 
 

@@ -4,7 +4,6 @@ import json
 import os
 import re
 import signal
-import socket
 import sqlite3
 import subprocess
 import time
@@ -34,15 +33,6 @@ def wait(condition, what, limit=120, pause=0.05):
             raise TimeoutError(f"gave up after {limit} s waiting for {what}")
         time.sleep(pause)
     return result
-
-
-def free_ports(count):
-    """Ports of this machine that nobody uses now."""
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
 
 
 class Node(Program):

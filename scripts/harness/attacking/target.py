@@ -6,7 +6,8 @@ import ssl
 import urllib.request
 
 from ..cluster import introduce
-from ..node import Node, free_ports, marmot
+from ..node import Node, marmot
+from ..ports import free_ports
 
 PASSWORD = "correct horse: battery"
 

@@ -13,7 +13,8 @@ from typing import Callable, Iterable, Iterator, Mapping
 
 from ..cluster import Cluster, introduce
 from ..failover.operations import MIB, Server, primary_of
-from ..node import free_ports, wait
+from ..node import wait
+from ..ports import free_ports
 
 LIMIT = 1800  # seconds
 

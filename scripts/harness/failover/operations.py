@@ -12,7 +12,8 @@ from typing import Callable
 from .. import command, power
 from ..cluster import Cluster, introduce
 from ..network import LIBC
-from ..node import Node, free_ports, marmot, wait
+from ..node import Node, marmot, wait
+from ..ports import free_ports
 from ..program import failures, kill_together
 from ..tools import output
 from .directory import listing

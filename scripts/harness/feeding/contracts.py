@@ -17,7 +17,8 @@ from typing import Any
 
 from ..cluster import Cluster, new_nodes
 from ..command import expect
-from ..node import Node, free_ports, wait
+from ..node import Node, wait
+from ..ports import free_ports
 from ..tools import output
 from .peers import Handler, body_of, certificates, chromium, nats_server, receiver, reply
 from .progress import await_sink, feed_of

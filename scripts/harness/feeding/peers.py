@@ -10,7 +10,7 @@ import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from ..node import free_ports
+from ..ports import free_ports
 from ..tools import Service, output
 
 Handler = http.server.BaseHTTPRequestHandler

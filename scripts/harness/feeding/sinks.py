@@ -12,7 +12,8 @@ from .. import command, pins
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..command import expect
-from ..node import free_ports, wait
+from ..node import wait
+from ..ports import free_ports
 from ..program import failures
 from ..tools import Service, installed, output
 from . import contracts, shop

@@ -13,7 +13,8 @@ from .. import command, pins
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..command import expect
-from ..node import Node, free_ports, marmot, wait
+from ..node import Node, marmot, wait
+from ..ports import free_ports
 from ..tools import Service, installed, output
 from . import shop
 from .progress import await_sink, feed_of, position_of

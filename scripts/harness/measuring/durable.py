@@ -16,7 +16,8 @@ from typing import Iterator, Sequence
 
 from ..cluster import Cluster, introduce, new_nodes
 from ..failover.operations import Server
-from ..node import Node, free_ports, wait
+from ..node import Node, wait
+from ..ports import free_ports
 from .postgres import Postgres, Session
 from .schema import launcher_of
 from .turns import PRIMARY, Figures, alternate, connect, cpu_seconds, make_primary

@@ -7,7 +7,8 @@ import time
 from ..cluster import Cluster, new_nodes
 from ..feeding.progress import await_sink, feed_of, position_of
 from ..feeding.sinks import nats_server
-from ..node import free_ports, wait
+from ..node import wait
+from ..ports import free_ports
 from . import report, speed
 
 LOADS = 3

@@ -5,7 +5,8 @@ import subprocess
 import time
 
 from ..cluster import Cluster, new_nodes
-from ..node import Node, free_ports, wait
+from ..node import Node, wait
+from ..ports import free_ports
 from . import report
 from .writers import TABLE, Writers
 

@@ -11,7 +11,8 @@ from dataclasses import dataclass
 from typing import Any, Iterable, Sequence
 
 from .. import pins
-from ..node import free_ports, wait
+from ..node import wait
+from ..ports import free_ports
 from ..tools import installed, output
 
 

@@ -11,7 +11,8 @@ from pathlib import Path
 from ..cluster import Cluster, introduce
 from ..command import expect
 from ..failover.directory import listing, pages
-from ..node import Node, free_ports
+from ..node import Node
+from ..ports import free_ports
 from . import uploads
 from .stopped import barrier
 

@@ -7,7 +7,8 @@ import time
 
 from ..cluster import Cluster, new_nodes
 from ..command import expect
-from ..node import LAUNCHER, Node, free_ports, marmot, wait
+from ..node import LAUNCHER, Node, marmot, wait
+from ..ports import free_ports
 from .oracle import Oracle, rows
 from .stopped import EXTRA, StoppedCluster, barrier, listing
 

@@ -4,7 +4,8 @@ import os
 from ..cluster import Cluster, new_nodes
 from ..command import expect
 from ..measuring.writers import TABLE, Writers
-from ..node import LAUNCHER, Node, free_ports, wait
+from ..node import LAUNCHER, Node, wait
+from ..ports import free_ports
 from .oracle import Oracle, rows
 from .steps import ADVICE, SCHEMA, expect_advice, expect_newest_format, kill_first_start
 from .stopped import barrier

@@ -7,7 +7,8 @@ from typing import Optional
 
 from ...cluster import Cluster
 from ...network import CabledNode
-from ...node import SCRIPTS, Node, free_ports, wait
+from ...node import SCRIPTS, Node, wait
+from ...ports import free_ports
 from ...program import Program, failures
 from ..load import create
 from . import application, workload

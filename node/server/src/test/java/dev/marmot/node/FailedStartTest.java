@@ -3,6 +3,7 @@ package dev.marmot.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.ControlGrpc;
@@ -40,17 +41,11 @@ class FailedStartTest {
     }
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
-  }
-
   private NodeConfig config(int node, String... more) throws IOException {
     Map<String, String> options = new HashMap<>();
     options.put("node-id", Integer.toString(node));
     options.put("db-path", file.toString());
-    options.put("bind", "127.0.0.1:" + freePort());
+    options.put("bind", "127.0.0.1:" + FreePorts.next());
     for (int i = 0; i < more.length; i += 2) {
       options.put(more[i], more[i + 1]);
     }
@@ -117,14 +112,14 @@ class FailedStartTest {
   /** Until the nodes have compared their files, nothing is bound to the options. */
   @Test
   void optionsOfAClusterThatNeverBegan_mayChange() throws Exception {
-    String own = "127.0.0.1:" + freePort();
-    String other = "127.0.0.1:" + freePort();
+    String own = "127.0.0.1:" + FreePorts.next();
+    String other = "127.0.0.1:" + FreePorts.next();
     String bootstrap = "1@" + own + ",2@" + other;
     for (NodeConfig config :
         List.of(
             config(1, "bind", own, "bootstrap", bootstrap, "shards", "4"),
             config(1, "bind", own, "bootstrap", bootstrap, "shards", "2"),
-            config(1, "bind", own, "bootstrap", bootstrap + ",3@127.0.0.1:" + freePort()))) {
+            config(1, "bind", own, "bootstrap", bootstrap + ",3@127.0.0.1:" + FreePorts.next()))) {
       try (RunningNode node = start(config)) {
         assertThat(node.control().readiness().reasons().toString())
             .contains("waiting for the first comparison");

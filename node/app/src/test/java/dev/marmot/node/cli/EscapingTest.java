@@ -12,6 +12,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.joran.spi.JoranException;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.FakeControlPlane;
 import dev.marmot.node.control.PaneServer;
@@ -22,8 +23,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,10 +74,7 @@ class EscapingTest {
 
   @Test
   void repliesOfANode_areEscaped_andKeepTheirValueInJson() throws IOException {
-    Address address;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      address = new Address("localhost", free.getLocalPort());
-    }
+    Address address = new Address("localhost", FreePorts.next());
     FakeControlPlane plane = new FakeControlPlane();
     plane.status = plane.status.toBuilder().setReady(false).addReasons(NAME).build();
     try (PaneServer pane = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {

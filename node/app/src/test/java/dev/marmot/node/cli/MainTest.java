@@ -6,6 +6,7 @@ import dev.marmot.node.NodeLauncher;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.ControlException;
@@ -20,8 +21,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -62,15 +61,9 @@ class MainTest {
     return Main.run(environment, arguments);
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
-  }
-
   @Test
   void run_optionsWithOneDashOrTwoAndWithoutTheWord_areTheSame() throws IOException {
-    String pane = "localhost:" + freePort();
+    String pane = "localhost:" + FreePorts.next();
     String[][] ways = {
       {"run", "--db-path", "a.db", "--node-id", "1", "--bind-pane", pane, "--follow=false"},
       {"--db-path=a.db", "--node-id=1", "--bind-pane=" + pane},
@@ -113,7 +106,7 @@ class MainTest {
             marmot(
                 "-bootstrap", "2@127.0.0.1:8162",
                 "-bind", "127.0.0.1:8161",
-                "-bind-pane", "localhost:" + freePort(),
+                "-bind-pane", "localhost:" + FreePorts.next(),
                 "-node-id", "1",
                 "-replicate", "news,history",
                 "-db-path", "/tmp/cache-1.db"))
@@ -129,7 +122,7 @@ class MainTest {
 
   @Test
   void run_flagBeforeTheFile_doesNotTakeItForItsValue() throws IOException {
-    String pane = "--bind-pane=localhost:" + freePort();
+    String pane = "--bind-pane=localhost:" + FreePorts.next();
     assertThat(marmot("run", "--node-id=1", pane, "--adopt", "a.db")).isZero();
     assertThat(started.get(0).raft().adopt()).isTrue();
     assertThat(marmot("run", "--node-id=1", pane, "--adopt=maybe", "a.db")).isEqualTo(2);
@@ -158,7 +151,7 @@ class MainTest {
 
   @Test
   void pane_mayComeBeforeTheCommand() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     String pane = address.toString();
     try (PaneServer server = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
       assertThat(server.port()).isPositive();
@@ -203,7 +196,7 @@ class MainTest {
 
   @Test
   void status_showsTheNode() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     try (PaneServer pane = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
       assertThat(pane.port()).isEqualTo(address.port());
       assertThat(marmot("status", "-pane", address.toString())).isZero();
@@ -219,7 +212,7 @@ class MainTest {
 
   @Test
   void shards_areATableOrAList() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     String pane = address.toString();
     try (PaneServer server = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
       assertThat(server.port()).isPositive();
@@ -246,7 +239,7 @@ class MainTest {
 
   @Test
   void leadersAndMembers_areChangedAsAsked() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     String pane = address.toString();
     try (PaneServer server = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
       assertThat(server.port()).isPositive();
@@ -294,7 +287,7 @@ class MainTest {
   /** A liveness probe must not kill a node that brings its database. */
   @Test
   void run_answersProbesWhileItStarts_andSaysWhatItDoes() throws IOException {
-    String pane = "127.0.0.1:" + freePort();
+    String pane = "127.0.0.1:" + FreePorts.next();
     List<String> answers = new ArrayList<>();
     launcher =
         (config, progress) -> {
@@ -342,7 +335,7 @@ class MainTest {
 
   @Test
   void failures_haveDocumentedExitCodes() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     String pane = address.toString();
     assertThat(marmot("status", "--pane", pane)).isEqualTo(3);
     assertThat(err.toString().lines())
@@ -364,7 +357,7 @@ class MainTest {
   /** Scripts read one shape, on standard error, whatever failed. */
   @Test
   void failures_withJson_areOneLineOfJson() throws IOException {
-    String down = "localhost:" + freePort();
+    String down = "localhost:" + FreePorts.next();
     for (String command :
         List.of("status", "shards", "held", "conflicts", "verify", "snapshot save x")) {
       List<String> words = new ArrayList<>(List.of(command.split(" ")));

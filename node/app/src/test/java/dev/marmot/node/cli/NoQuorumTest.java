@@ -7,17 +7,15 @@ import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.PaneServer;
 import dev.marmot.node.start.FirstContents;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +37,7 @@ class NoQuorumTest {
         SqliteReplicaStore.open(database, StoreOptions.defaults("n1"))) {
       FirstContents.write(store, FirstContents.taken()); // the two have compared their files
     }
-    int port = freePort();
+    int port = FreePorts.next();
     String other = "no-such-host.invalid:8610";
     Map<String, String> options =
         Map.of(
@@ -53,7 +51,7 @@ class NoQuorumTest {
             "1@192.0.2.1:" + port + ",2@" + other,
             "bind",
             "127.0.0.1:" + port);
-    Address pane = new Address("localhost", freePort());
+    Address pane = new Address("localhost", FreePorts.next());
     try (RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), progress -> {});
         PaneServer server =
             PaneServer.open("n1", new PaneConfig(pane, AuthKey.NONE), node.control())) {
@@ -104,11 +102,5 @@ class NoQuorumTest {
             Node::start,
             Node::cleanup),
         line);
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

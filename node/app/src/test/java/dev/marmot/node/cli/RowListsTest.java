@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -15,8 +16,6 @@ import dev.marmot.proto.v1.RetryReply;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -41,15 +40,9 @@ final class RowListsTest {
     return Main.run(environment, arguments);
   }
 
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
-  }
-
   @Test
   void conflicts_areATableOrJsonLines_andTheNewestWhenLimited() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     plane.conflict(1, "first");
     plane.conflict(2, "it's\nme");
     try (PaneServer pane = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
@@ -75,7 +68,7 @@ final class RowListsTest {
 
   @Test
   void conflicts_limited_areCounted_whenEvictionLeftGaps() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     plane.conflict(1, "first");
     plane.conflict(2, "second");
     plane.conflict(90, "third");
@@ -88,7 +81,7 @@ final class RowListsTest {
 
   @Test
   void conflicts_followed_comeAsTheyHappenUntilTheNodeIsGone() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     plane.conflict(1, "first");
     AtomicInteger looks = new AtomicInteger();
     plane.onConflicts =
@@ -111,7 +104,7 @@ final class RowListsTest {
 
   @Test
   void held_andRetry_sayWhatIsLeft() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     try (PaneServer pane = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
       assertThat(pane.port()).isPositive();
       assertThat(marmot("held", "--pane", address.toString())).isZero();
@@ -139,7 +132,7 @@ final class RowListsTest {
 
   @Test
   void held_namesRowsThatAreTooLargeToBeSent() throws IOException {
-    Address address = new Address("localhost", freePort());
+    Address address = new Address("localhost", FreePorts.next());
     plane.notSent.add(
         NotSentRow.newBuilder()
             .setTable("files")

@@ -8,6 +8,7 @@ import dev.marmot.node.NodeLauncher;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.control.ControlPlane;
@@ -271,7 +272,7 @@ class WrongInputsTest {
     }
     names.put("dir", directory.toString());
     for (String name : List.of("down", "free", "other", "raft")) {
-      names.put(name, Integer.toString(freePort()));
+      names.put(name, Integer.toString(FreePorts.next()));
     }
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     HttpServer http = HttpServer.create(any, 0);
@@ -298,7 +299,7 @@ class WrongInputsTest {
                 Map.of()),
             progress -> {});
     open.push(node);
-    Address pane = new Address("localhost", freePort());
+    Address pane = new Address("localhost", FreePorts.next());
     open.push(PaneServer.open("n1", new PaneConfig(pane, AuthKey.NONE), node.control()));
     names.put("pane", pane.toString());
   }
@@ -329,12 +330,6 @@ class WrongInputsTest {
     } catch (IOException e) {
       // The caller, or the end of the test, closed it: the next one is served, if there is one.
       Thread.onSpinWait();
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 

@@ -3,6 +3,7 @@ package dev.marmot.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.marmot.node.config.FreePorts;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class Cluster implements AutoCloseable {
   /** The same with more options for all nodes. */
   Cluster(Path directory, String schema, List<String> more)
       throws IOException, InterruptedException {
-    List<Integer> raft = Ports.next(NODES * 2);
+    List<Integer> raft = FreePorts.next(NODES * 2);
     bootstrap =
         IntStream.rangeClosed(1, NODES)
             .mapToObj(id -> id + "@127.0.0.1:" + raft.get(id - 1))
@@ -62,7 +63,7 @@ final class Cluster implements AutoCloseable {
 
   /** A further node, without a file, that joins through node 1; not started. */
   NodeProcess joining(int id, Path directory) throws IOException {
-    List<Integer> ports = Ports.next(2);
+    List<Integer> ports = FreePorts.next(2);
     Path home = Files.createDirectories(directory.resolve("n" + id));
     List<String> options = options(id, home, ports.get(0), ports.get(1));
     NodeProcess node = new NodeProcess(id, home, ports.get(1), options).joining(node(1));

@@ -2,6 +2,7 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.config.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +83,7 @@ class LossesCampaign {
     NodeProcess node = cluster.node(3);
     node.kill();
     insert(node, 3);
-    String address = "127.0.0.1:" + Ports.next();
+    String address = "127.0.0.1:" + FreePorts.next();
     String old = node.option("bind");
     NodeProcess moved =
         node.with("--bind=" + address)
@@ -108,7 +109,7 @@ class LossesCampaign {
         .isEqualTo("1");
 
     joining.kill();
-    NodeProcess movedAgain = joining.with("--bind=127.0.0.1:" + Ports.next());
+    NodeProcess movedAgain = joining.with("--bind=127.0.0.1:" + FreePorts.next());
     movedAgain.start();
     assertThat(movedAgain.awaitExit(PATIENCE)).isEqualTo(1);
     assertThat(movedAgain.logText()).contains("the other nodes know it at " + address);
@@ -190,7 +191,8 @@ class LossesCampaign {
     second.start(); // asks the new cluster to join, with the directory of the old one
     assertThat(second.awaitExit(PATIENCE)).isEqualTo(1);
     assertThat(second.logText()).contains("the cluster was recovered without node 2");
-    NodeProcess unasked = second.with("--join=127.0.0.1:" + Ports.next()); // nobody is there to ask
+    NodeProcess unasked =
+        second.with("--join=127.0.0.1:" + FreePorts.next()); // nobody is there to ask
     unasked.start();
     assertThat(unasked.awaitExit(PATIENCE)).isEqualTo(6);
 

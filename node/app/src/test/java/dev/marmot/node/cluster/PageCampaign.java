@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.FakeControlPlane;
 import dev.marmot.node.control.PaneServer;
@@ -292,7 +293,7 @@ class PageCampaign {
 
   private static PaneServer open(FakeControlPlane plane, AuthKey key) throws IOException {
     return PaneServer.open(
-        "n1", new PaneConfig(new Address("127.0.0.1", Ports.next(1).get(0)), key), plane);
+        "n1", new PaneConfig(new Address("127.0.0.1", FreePorts.next(1).get(0)), key), plane);
   }
 
   /** Two nodes inserted the row; the operator wants the one that lost. */

@@ -2,6 +2,7 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.reference.SourceTree;
 import dev.marmot.node.release.ReleaseProbe;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ class ReleasedSurfaceCampaign {
     command.add(SourceTree.absolute(Path.of(RELEASES, "steps.txt")).toString());
     command.add(SourceTree.absolute(Path.of("scripts/marmot")).toString());
     command.add(directory.toString());
-    Ports.next(18).forEach(port -> command.add(port.toString()));
+    FreePorts.next(18).forEach(port -> command.add(port.toString()));
     Path log = directory.resolve("probe.log");
     Process probe =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();

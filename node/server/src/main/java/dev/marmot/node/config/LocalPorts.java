@@ -1,29 +1,14 @@
 package dev.marmot.node.config;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Free loopback ports for the nodes 1 to n. Immutable. */
 public record LocalPorts(List<Integer> raftPorts, List<Integer> panePorts) {
-  /** Asks the system, all at once so that none comes twice. */
   public static LocalPorts choose(int nodes) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      for (int i = 0; i < 2 * nodes; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      List<Integer> ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
-      return new LocalPorts(ports.subList(0, nodes), ports.subList(nodes, 2 * nodes));
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
-    }
+    return new LocalPorts(FreePorts.next(nodes), FreePorts.next(nodes));
   }
 
   public Address raft(int node) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneProbe.Found;
@@ -54,11 +55,7 @@ class PaneServerTest {
   private PaneServer pane = open(AuthKey.NONE);
 
   private static Address freeAddress() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return new Address("localhost", socket.getLocalPort());
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
-    }
+    return new Address("localhost", FreePorts.next());
   }
 
   private PaneServer open(AuthKey key) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ExecConfig;
+import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.proxy.Upstream;
 import dev.marmot.raft.NodeId;
@@ -13,7 +14,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,10 +42,8 @@ final class ForeignListenerTest {
   private final Upstream upstream;
   private volatile boolean opened;
 
-  ForeignListenerTest() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+  ForeignListenerTest() {
+    port = FreePorts.next();
     upstream = new Upstream(Optional.of(new Address("127.0.0.1", port)));
   }
 
