@@ -71,10 +71,7 @@ public final class Replay implements AutoCloseable {
         piece.getSchemaList().stream()
             .collect(Collectors.groupingBy(part -> part.getSearchIndexes().isEmpty()));
     indexes.addAll(parts.getOrDefault(false, List.of()));
-    if (parts.containsKey(true)) {
-      putBackUnchanged(piece);
-      migrate(parts.get(true), piece);
-    }
+    migrate(parts.getOrDefault(true, List.of()), piece);
     write(piece);
     if (piece.hasBackupSettings()) {
       settings = Optional.of(BackupSettings.parse(piece.getBackupSettings()));
@@ -88,6 +85,7 @@ public final class Replay implements AutoCloseable {
 
   private void migrate(List<SchemaPart> parts, FeedPiece piece) {
     if (!parts.isEmpty()) {
+      putBackUnchanged(piece); // while their tables have the same columns
       long position = piece.getPosition();
       try (SqliteMigration migration =
           copy.store()
