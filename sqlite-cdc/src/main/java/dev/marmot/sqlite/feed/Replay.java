@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 public final class Replay implements AutoCloseable {
   private final OrderedCopy copy;
-  private final RemovedRows removed;
+  private final AwaitedRows awaited;
   private final Path file;
   private Optional<BackupSettings> settings = Optional.empty();
 
@@ -55,7 +55,7 @@ public final class Replay implements AutoCloseable {
         Statements.execute(connection, "PRAGMA main.journal_mode=MEMORY");
         copy = OrderedCopy.on(connection, options);
         Statements.execute(connection, "PRAGMA synchronous=OFF");
-        removed = new RemovedRows(copy.side());
+        awaited = new AwaitedRows(copy.side());
       } catch (SQLException | RuntimeException e) {
         connection.close();
         throw e;
@@ -100,11 +100,11 @@ public final class Replay implements AutoCloseable {
     try (ApplyTransaction tx = copy.store().begin()) {
       for (RowChange change : RowChange.of(piece)) {
         tx.keyUsed(change.after(), false);
-        removed.changed(change.after());
+        awaited.changed(change.after());
         ReplicaRow row = tx.row(change.after());
         if (!change.after().tombstone()) {
           for (ReplicaRow collider : row.colliders()) {
-            removed.remove(collider);
+            awaited.remove(collider);
           }
         }
         write(row, piece);
@@ -118,11 +118,11 @@ public final class Replay implements AutoCloseable {
 
   /** A feed of format 5 has no event for a row that gave up its unique value and got it back. */
   private void putBackUnchanged(FeedPiece piece) {
-    if (!removed.any()) {
+    if (!awaited.any()) {
       return;
     }
     try (ApplyTransaction tx = copy.store().begin()) {
-      removed.drain(
+      awaited.drain(
           image -> {
             ReplicaRow row = tx.row(image);
             if (!row.colliders().isEmpty()) {
@@ -162,7 +162,7 @@ public final class Replay implements AutoCloseable {
   @Override
   public void close() {
     try {
-      removed.close();
+      awaited.close();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("close the snapshot " + file, e);
     } finally {

@@ -17,21 +17,21 @@ import java.util.function.Consumer;
  * change has not come yet. They wait in a temporary table, since a reordered list can have
  * millions. Confined to one thread.
  */
-final class RemovedRows implements AutoCloseable {
+final class AwaitedRows implements AutoCloseable {
   private final WriteSide side;
   private final Query add;
   private final Query forget;
   private final Query all;
   private long count;
 
-  RemovedRows(WriteSide side) throws SQLException {
+  AwaitedRows(WriteSide side) throws SQLException {
     this.side = side;
     Statements.execute(
         side.connection(),
-        "CREATE TEMP TABLE __marmot_removed(tbl TEXT, k BLOB, image BLOB, UNIQUE(tbl, k))");
-    add = new Query(side.connection(), "INSERT INTO temp.__marmot_removed VALUES(?1, ?2, ?3)");
-    forget = new Query(side.connection(), "DELETE FROM temp.__marmot_removed WHERE tbl=? AND k=?");
-    all = new Query(side.connection(), "SELECT image FROM temp.__marmot_removed");
+        "CREATE TEMP TABLE __marmot_awaited(tbl TEXT, k BLOB, image BLOB, UNIQUE(tbl, k))");
+    add = new Query(side.connection(), "INSERT INTO temp.__marmot_awaited VALUES(?1, ?2, ?3)");
+    forget = new Query(side.connection(), "DELETE FROM temp.__marmot_awaited WHERE tbl=? AND k=?");
+    all = new Query(side.connection(), "SELECT image FROM temp.__marmot_awaited");
   }
 
   boolean any() {
@@ -54,7 +54,7 @@ final class RemovedRows implements AutoCloseable {
   /** Hands out each row as it was, and forgets it. */
   void drain(Consumer<RowImage> action) throws SQLException {
     all.forEach(row -> ChangeSetCodec.decode(row.bytes(0)).forEach(action));
-    Statements.execute(side.connection(), "DELETE FROM temp.__marmot_removed");
+    Statements.execute(side.connection(), "DELETE FROM temp.__marmot_awaited");
     count = 0;
   }
 
