@@ -49,7 +49,7 @@ def _set_up(machines: list[Machine]) -> None:
     for machine in machines:
         others = [other.host for other in machines if other is not machine]
         machine.variables = {"FLOATING": f"{FLOATING}/24", "INTERFACE": "eth0",
-                             "OTHER1": others[0], "OTHER2": others[1]}
+                             "OWN": machine.host, "OTHER1": others[0], "OTHER2": others[1]}
         machine.boot()
         machine.do(users.commands + "mkdir -p /etc/ntfy\n"
                    "echo 'visitor-request-limit-burst: 99999' > /etc/ntfy/server.yml")  # one client writes all
@@ -104,17 +104,21 @@ def _holder(machines: list[Machine]) -> Machine:
     return next(machine for machine in machines if FLOATING in machine.do("ip address"))
 
 
+def _prefer(machine: Machine, machines: list[Machine], clients: list[Client]) -> None:
+    """Gives it the floating address and both primaries."""
+    for other in machines:
+        other.do("true" if other is machine else "systemctl stop keepalived")
+    for cluster in NAMES:
+        machine.do(f"marmot primary move {machine.number} --cluster {cluster}")
+    for other in machines:
+        other.do("systemctl start keepalived")
+    _await_all(machines, clients)
+    expect("the floating address", _holder(machines).name, machine.name)
+
+
 def _lose_each(machines: list[Machine], clients: list[Client]) -> None:
-    """Each has the floating address and both primaries when it fails."""
     for machine in machines:
-        for other in machines:
-            other.do("true" if other is machine else "systemctl stop keepalived")
-        for cluster in NAMES:
-            machine.do(f"marmot primary move {machine.number} --cluster {cluster}")
-        for other in machines:
-            other.do("systemctl start keepalived")
-        _await_all(machines, clients)
-        expect("the floating address", _holder(machines).name, machine.name)
+        _prefer(machine, machines, clients)
         _during(f"the loss of {machine.name}", clients, machine.crash, False)
         machine.boot()
         _await_all(machines, clients)
@@ -160,7 +164,7 @@ def _recover(machines: list[Machine], clients: list[Client]) -> None:
     """Root recovers services on the last server, one of which belongs to another user."""
     _found(machines, """install -d -o ntfy /srv/rows
         runuser -u ntfy sqlite3 /srv/rows/app.db 'CREATE TABLE t(k TEXT NOT NULL PRIMARY KEY)'
-        marmot init --service --cluster rows /srv/rows/app.db""")
+        marmot init --service --cluster rows --advertise $OWN /srv/rows/app.db""")
     *lost, survivor = machines
     for machine in lost:
         machine.crash()
@@ -193,6 +197,8 @@ machines of systemd-nspawn in a network of their own. Linux, as root.""").parse_
                 lambda: machines[2].do(_steps("lock-out-a-lost-server")[0].commands), True)
         _lose_each(machines, clients)
         _cut_off(machines, clients)
+        _await_all(machines, clients)
+        _prefer(machines[0], machines, clients)  # init then finds two addresses
         _php(machines)
         _container(machines)
         _recover(machines, clients)
