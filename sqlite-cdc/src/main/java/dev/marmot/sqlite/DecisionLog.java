@@ -37,8 +37,11 @@ public interface DecisionLog {
   /** In a mirror, removes all events. */
   void forgetHistory();
 
-  /** The events of the rows that had this key before or afterwards, oldest first. */
-  List<Event> ofKey(long keyHash);
+  /**
+   * The events after a position of the rows that had this key before or afterwards, oldest first. A
+   * key that many nodes write has hundreds of earlier ones, which are not decoded.
+   */
+  List<Event> ofKey(long keyHash, long after);
 
   /** The events of a table after a position, oldest first. */
   List<Event> ofTable(String table, long after);

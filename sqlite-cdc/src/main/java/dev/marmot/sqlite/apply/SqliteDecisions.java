@@ -55,8 +55,8 @@ record SqliteDecisions(OpenTransaction open, MergeState state, boolean isCopy)
   }
 
   @Override
-  public List<Event> ofKey(long keyHash) {
-    return open.get("read the history of a row", () -> state.history().ofKey(keyHash));
+  public List<Event> ofKey(long keyHash, long after) {
+    return open.get("read the history of a row", () -> state.history().ofKey(keyHash, after));
   }
 
   @Override

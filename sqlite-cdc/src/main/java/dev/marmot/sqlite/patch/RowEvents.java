@@ -23,7 +23,8 @@ public final class RowEvents {
   private static final String SELECT =
       "SELECT id,position,file,kind,before,after FROM __marmot__event ";
 
-  private static final String OF_KEY = SELECT + "WHERE former_key=?1 OR new_key=?1 ORDER BY id";
+  private static final String OF_KEY =
+      withKey("former_key") + " UNION " + withKey("new_key") + " ORDER BY id";
 
   /** The rows after a position; the newest are found without an index. */
   private static final String AFTER =
@@ -53,6 +54,14 @@ public final class RowEvents {
             "SELECT position,before FROM __marmot__event WHERE "
                 + AFTER
                 + " AND kind IS NULL AND file<>?2 ORDER BY id DESC");
+  }
+
+  /** Positions rise with the ids, so the index is read only back to position ?2. */
+  private static String withKey(String column) {
+    return SELECT
+        + ("WHERE %1$s=?1 AND id>ifnull((SELECT id FROM __marmot__event"
+                + " WHERE %1$s=?1 AND position<=?2 ORDER BY id DESC LIMIT 1),0)")
+            .formatted(column);
   }
 
   public static void create(Connection connection) throws SQLException {
@@ -111,14 +120,14 @@ public final class RowEvents {
     clear.update();
   }
 
-  public List<Event> ofKey(long keyHash) throws SQLException {
-    return read(ofKey.bind(1, keyHash));
+  public List<Event> ofKey(long keyHash, long after) throws SQLException {
+    return read(ofKey.bind(1, keyHash).bind(2, after));
   }
 
-  /** The same on a connection that cannot write. */
+  /** All events of a key, on a connection that cannot write. */
   public static List<Event> ofKey(Connection connection, long keyHash) throws SQLException {
     try (Query query = new Query(connection, OF_KEY)) {
-      return read(query.bind(1, keyHash));
+      return read(query.bind(1, keyHash).bind(2, -1));
     }
   }
 

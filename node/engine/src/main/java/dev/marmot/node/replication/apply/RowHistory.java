@@ -37,6 +37,9 @@ final class RowHistory {
   /** All mirrors have the same events from this position on. */
   private final long start;
 
+  /** The origin had seen all events up to this position. */
+  private final long seen;
+
   private final Map<String, List<Event>> byTable = new HashMap<>();
 
   RowHistory(ApplyTransaction tx, WriterWindow window, Applying applying) {
@@ -47,6 +50,7 @@ final class RowHistory {
     this.changes = applying.changes();
     this.position = applying.position();
     this.start = Math.max(window.start(), tx.merging().orElseThrow().phase().decidedSince());
+    this.seen = changes.shownOfAll();
   }
 
   private long shown(RowImage row) {
@@ -60,19 +64,15 @@ final class RowHistory {
   }
 
   private Stream<Event> unseen(RowImage key) {
-    return log.ofKey(key.keyHash()).stream().filter(this::isUnseen).map(this::fitted);
+    return log.ofKey(key.keyHash(), seen).stream().filter(this::isUnseen).map(this::fitted);
   }
 
   private Stream<Event> unseen(String table) {
-    long after = changes.shownOfAll();
     return byTable
         .computeIfAbsent(
             table,
             it ->
-                log.ofTable(table, after).stream()
-                    .filter(this::isUnseen)
-                    .map(this::fitted)
-                    .toList())
+                log.ofTable(table, seen).stream().filter(this::isUnseen).map(this::fitted).toList())
         .stream();
   }
 
@@ -94,7 +94,7 @@ final class RowHistory {
   /** How the row that the origin has under a key has left it. */
   Optional<Event> departure(RowImage key) {
     Event found = null;
-    for (Event event : log.ofKey(key.keyHash())) {
+    for (Event event : log.ofKey(key.keyHash(), seen)) {
       if (event.before().keyHash() != key.keyHash()) {
         continue;
       }
@@ -143,10 +143,7 @@ final class RowHistory {
     return reference
         .parentKey(values)
         .map(this::isIncomplete)
-        .orElseGet(
-            () ->
-                changes.shownOfAll() + 1 < start
-                    || unseen(reference.parentTable()).findAny().isPresent());
+        .orElseGet(() -> seen + 1 < start || unseen(reference.parentTable()).findAny().isPresent());
   }
 
   /** The key that the row of an event has now; empty if it is gone. */
@@ -163,7 +160,7 @@ final class RowHistory {
   }
 
   private Event last(Event event) {
-    return last(event, log::ofKey);
+    return last(event, hash -> log.ofKey(hash, event.position() - 1));
   }
 
   /** The newest event of the same row. */

@@ -103,9 +103,8 @@ record Unsettled(ApplyTransaction tx, WriterWindow window) {
     if (window.insertedAt(row.keyHash(), shown, changes.origin(), changes.file()) >= 0) {
       return Optional.of(row.keyOnly());
     }
-    return log().ofKey(row.keyHash()).stream()
-        .filter(
-            it -> it.kind() == Kind.MOVED && it.position() > shown && it.file() != changes.file())
+    return log().ofKey(row.keyHash(), shown).stream()
+        .filter(it -> it.kind() == Kind.MOVED && it.file() != changes.file())
         .findFirst()
         .map(Event::before);
   }
