@@ -72,7 +72,7 @@ public final class Replay implements AutoCloseable {
             .collect(Collectors.groupingBy(part -> part.getSearchIndexes().isEmpty()));
     indexes.addAll(parts.getOrDefault(false, List.of()));
     migrate(parts.getOrDefault(true, List.of()), piece);
-    write(piece);
+    inTransaction(piece, tx -> write(tx, piece));
     if (piece.hasBackupSettings()) {
       settings = Optional.of(BackupSettings.parse(piece.getBackupSettings()));
     }
@@ -96,43 +96,45 @@ public final class Replay implements AutoCloseable {
     }
   }
 
-  private void write(FeedPiece piece) {
-    try (ApplyTransaction tx = copy.store().begin()) {
-      for (RowChange change : RowChange.of(piece)) {
-        tx.keyUsed(change.after(), false);
-        awaited.changed(change.after());
-        ReplicaRow row = tx.row(change.after());
-        if (!change.after().tombstone()) {
-          for (ReplicaRow collider : row.colliders()) {
-            awaited.remove(collider);
-          }
+  private void write(ApplyTransaction tx, FeedPiece piece) throws SQLException {
+    for (RowChange change : RowChange.of(piece)) {
+      tx.keyUsed(change.after(), false);
+      awaited.changed(change.after());
+      ReplicaRow row = tx.row(change.after());
+      if (!change.after().tombstone()) {
+        for (ReplicaRow collider : row.colliders()) {
+          awaited.remove(collider);
         }
-        write(row, piece);
       }
-      piece.getUsedKeysMap().forEach(copy.side().keys()::deleted);
-      tx.commit();
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("restore position " + piece.getPosition(), e);
+      write(row, piece);
     }
+    piece.getUsedKeysMap().forEach(copy.side().keys()::deleted);
   }
 
   /** A feed of format 5 has no event for a row that gave up its unique value and got it back. */
   private void putBackUnchanged(FeedPiece piece) {
-    if (!awaited.any()) {
-      return;
+    if (awaited.any()) {
+      inTransaction(piece, tx -> awaited.drain(image -> putBack(tx, image, piece)));
     }
+  }
+
+  private void putBack(ApplyTransaction tx, RowImage image, FeedPiece piece) {
+    ReplicaRow row = tx.row(image);
+    if (!row.colliders().isEmpty()) {
+      throw cannotRestore(row, piece, "the feed leaves two rows with one unique value");
+    } else if (isOnlyKey(image)) {
+      throw cannotRestore(row, piece, "it gave up a unique value, and is too large to keep");
+    }
+    write(row, piece);
+  }
+
+  private interface Writes {
+    void run(ApplyTransaction tx) throws SQLException;
+  }
+
+  private void inTransaction(FeedPiece piece, Writes writes) {
     try (ApplyTransaction tx = copy.store().begin()) {
-      awaited.drain(
-          image -> {
-            ReplicaRow row = tx.row(image);
-            if (!row.colliders().isEmpty()) {
-              throw cannotRestore(row, piece, "the feed leaves two rows with one unique value");
-            } else if (isOnlyKey(image)) {
-              throw cannotRestore(
-                  row, piece, "it gave up a unique value, and is too large to keep");
-            }
-            write(row, piece);
-          });
+      writes.run(tx);
       tx.commit();
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("restore position " + piece.getPosition(), e);

@@ -29,9 +29,10 @@ class ReplayTest {
   private static final StoreOptions OPTIONS =
       StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ZERO, Duration.ofHours(1)));
   private static final TableShape ITEM =
-      new TableShape("item", false, List.of("k"), List.of("rank"));
+      new TableShape("item", false, List.of("k"), List.of("rank", "body"));
 
   @TempDir Path directory;
+  private int bytesOfRow2;
 
   @ParameterizedTest
   @CsvSource({
@@ -50,6 +51,13 @@ class ReplayTest {
   void twoRowsWithOneValue_stopTheRestore() {
     assertThatThrownBy(() -> replay("1=20"))
         .hasMessageContainingAll("table item at position 1", "two rows with one unique value");
+  }
+
+  @Test
+  void rowTooLargeToPutBack_stopsTheRestore() {
+    bytesOfRow2 = StoreOptions.DEFAULT_MAX_ROW_BYTES + 1;
+
+    assertThatThrownBy(() -> replay("1=20 1=10")).hasMessageContaining("too large to keep");
   }
 
   /** Each change is a piece of position 1. */
@@ -76,15 +84,20 @@ class ReplayTest {
   private static RowImage image(String key, String rank) {
     SqliteValue k = new SqliteValue.Int(Long.parseLong(key));
     SqliteValue value = new SqliteValue.Int(rank.isEmpty() ? 0 : Long.parseLong(rank));
-    RowImage row = new RowImage(ITEM, List.of(k), List.of(value), false, false, 0);
+    RowImage row =
+        new RowImage(ITEM, List.of(k), List.of(value, new SqliteValue.Int(0)), false, false, 0);
     return rank.isEmpty() ? row.keyOnly() : row;
   }
 
   private Path snapshot() throws SQLException {
     Path file = directory.resolve("app.db");
     try (Connection application = DriverManager.getConnection("jdbc:sqlite:" + file)) {
-      Statements.execute(application, "CREATE TABLE item(k INT PRIMARY KEY, rank INT UNIQUE)");
-      Statements.execute(application, "INSERT INTO item VALUES(1, 10), (2, 20), (3, 30)");
+      Statements.execute(
+          application, "CREATE TABLE item(k INT PRIMARY KEY, rank INT UNIQUE, body)");
+      Statements.execute(
+          application,
+          "INSERT INTO item VALUES(1, 10, 0), (2, 20, zeroblob(%d)), (3, 30, 0)"
+              .formatted(bytesOfRow2));
     }
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, OPTIONS);
         StagedReplica staged = store.stage()) {
