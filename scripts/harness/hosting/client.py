@@ -53,6 +53,10 @@ class Client:
         except (OSError, http.client.HTTPException) as failure:
             self.failures.append(repr(failure))
 
+    def served(self, since: float) -> bool:
+        """Whether a write was acknowledged after that time."""
+        return any(at > since for at, _ in self.acknowledged)
+
     def outage(self, since: float) -> float:
         """The longest time without an acknowledgement, up to now."""
         times = [since, *(at for at, _ in self.acknowledged if at > since), time.monotonic()]
