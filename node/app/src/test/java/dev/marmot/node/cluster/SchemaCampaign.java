@@ -117,10 +117,12 @@ class SchemaCampaign {
         .isEmpty();
   }
 
-  /** Neither the mirror nor a snapshot can find the row that this one leaves out. */
+  /** Neither the mirror nor a snapshot can find row 4, which this one leaves out. */
   private static void rebuildAfterAnUnsentTypeChange_isComparedWithTheOtherNodes(Cluster cluster)
       throws Exception {
-    Tools.sqlite(cluster.node(1).database(), "INSERT INTO t(id, v, n) VALUES(4, 'left out', 3);");
+    Tools.sqlite(
+        cluster.node(1).database(),
+        "INSERT INTO t(id, v, n) VALUES(4, 'left out', 3), (5, 'changed, then left out', 1);");
     cluster.assertEqual();
     NodeProcess third = cluster.node(3);
     cluster.node(1).kill();
@@ -131,7 +133,7 @@ class SchemaCampaign {
     await("the capture")
         .until(() -> third.logText().substring(logged).contains("schema change captured"));
     third.kill();
-    Tools.sqlite(third.database(), asText.replace("FROM t;", "FROM t WHERE id<>4;"));
+    Tools.sqlite(third.database(), asText.replace("FROM t;", "FROM t WHERE id<4;"));
     cluster.start();
     await("the comparison with the other nodes")
         .atMost(Duration.ofSeconds(90))
