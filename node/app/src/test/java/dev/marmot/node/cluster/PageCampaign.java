@@ -293,7 +293,7 @@ class PageCampaign {
 
   private static PaneServer open(FakeControlPlane plane, AuthKey key) throws IOException {
     return PaneServer.open(
-        "n1", new PaneConfig(new Address("127.0.0.1", FreePorts.next(1).get(0)), key), plane);
+        "n1", new PaneConfig(new Address("127.0.0.1", FreePorts.next()), key), plane);
   }
 
   /** Two nodes inserted the row; the operator wants the one that lost. */

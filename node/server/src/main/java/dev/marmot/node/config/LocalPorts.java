@@ -1,13 +1,12 @@
 package dev.marmot.node.config;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Free loopback ports for the nodes 1 to n. Immutable. */
 public record LocalPorts(List<Integer> raftPorts, List<Integer> panePorts) {
-  public static LocalPorts choose(int nodes) throws IOException {
+  public static LocalPorts choose(int nodes) {
     return new LocalPorts(FreePorts.next(nodes), FreePorts.next(nodes));
   }
 
