@@ -16,13 +16,14 @@ class Tool:
     """Its commands run in the folder of its migrations; DATABASE says which file to migrate.
 
     first: makes the schema with which a cluster begins; migrate: does all further migrations; says: what it
-    prints when it does one.
+    prints when it does one; deferred: it has no way to begin with BEGIN IMMEDIATE.
     """
     name: str
     package: "Package"
     first: str
     migrate: str
     says: str
+    deferred: bool = False
 
     def start(self, command, packages, database, log):
         """Runs `first` or `migrate` for a file; the process."""
@@ -84,5 +85,5 @@ TOOLS = [
     Tool("rails", RUBY, "ruby migrate.rb 1", "ruby migrate.rb 6", "migrated"),
     Tool("goose", GO, f"{GOOSE} up-to 1", f"{GOOSE} up", "OK"),
     Tool("pocketbase", POCKETBASE, "./migrate {packages}/pocketbase/base first",
-         "./migrate {packages}/pocketbase/base further", "Applied"),
+         "./migrate {packages}/pocketbase/base further", "Applied", deferred=True),
 ]

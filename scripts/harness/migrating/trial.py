@@ -19,6 +19,7 @@ from . import arrival, contents, judge, plain_notes, single_writer
 from .application import Written, insert, note, write
 
 SEEDS = 200  # rows that are there before, and that one of the migrations changes
+REPEATS = 4  # of a tool whose deferred transaction has met another commit
 
 
 @dataclass
@@ -116,7 +117,7 @@ class Trial:
         self.await_schema(judge.OLD)
         self.settle()
 
-    def call(self, command, *nodes):
+    def call(self, command, *nodes, repeats=REPEATS):
         """Runs the tool on these nodes at the same time; what it said on each."""
         logs = [os.path.join(node.home, f"{self.tool.name}.log") for node in nodes]
         processes = []
@@ -128,7 +129,11 @@ class Trial:
         for node, path, code in zip(nodes, logs, codes):
             with open(path, encoding="utf-8") as log:
                 said.append(log.read())
-            if code:
+            # PocketBase exits with 0 after that error.
+            if repeats and self.tool.deferred and said[-1].endswith("database is locked (517)\n"):
+                self.outcome.overtaken += 1
+                said[-1] = self.call(command, node, repeats=repeats - 1)[0]
+            elif code:
                 self.outcome.wrong.append(f"{self.tool.name} failed on node {node.number}: {said[-1][-1500:]}")
         return said
 
