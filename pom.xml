@@ -4,7 +4,7 @@
 
   <groupId>dev.marmot</groupId>
   <artifactId>marmot</artifactId>
-  <version>1.2.0</version>
+  <version>1.3.0</version>
   <packaging>pom</packaging>
   <name>Marmot</name>
   <description>A sidecar that replicates SQLite files between servers.</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.marmot</groupId>
     <artifactId>marmot</artifactId>
-    <version>1.2.0</version>
+    <version>1.3.0</version>
   </parent>
 
   <artifactId>marmot-node-parent</artifactId>

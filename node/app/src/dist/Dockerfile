@@ -1,5 +1,5 @@
 # In the directory of the archive, node/target after a build:
-#   docker build -t marmot -f PATH/TO/Dockerfile --build-arg RELEASE=1.2.0-linux-amd64 .
+#   docker build -t marmot -f PATH/TO/Dockerfile --build-arg RELEASE=1.3.0-linux-amd64 .
 FROM debian:bookworm-slim
 # Remote snapshot stores need rclone, TLS needs the CAs, and the health check needs curl.
 # hadolint ignore=DL3008
