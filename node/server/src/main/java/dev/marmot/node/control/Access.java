@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 
@@ -115,8 +116,29 @@ final class Access {
                         "cannot answer without the header Authorization; " + ADVICE)));
   }
 
+  /**
+   * Says whether an open stream may go on: its user is unchanged, and the login or certificate with
+   * which it was opened still holds.
+   */
+  BooleanSupplier welcome(Caller caller, Visitor visitor) {
+    String token = caller.session();
+    List<X509Certificate> chain = caller.certificates();
+    if (!config.asksWho() || caller.header("Authorization").isPresent()) {
+      return () -> stands(visitor);
+    }
+    return () -> {
+      try {
+        return stands(visitor)
+            && (sessions.find(token).map(Login::visitor).equals(Optional.of(visitor))
+                || certified(chain).equals(Optional.of(visitor)));
+      } catch (ControlException refusedCertificate) {
+        return false;
+      }
+    };
+  }
+
   /** Whether somebody who was let in is still a user, with the same role and password. */
-  boolean stands(Visitor visitor) {
+  private boolean stands(Visitor visitor) {
     return visitor.user().map(users().all()::contains).orElse(true);
   }
 

@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
  * is room for it, and deleted when it is sent. Thread-safe.
  */
 final class BackupStream {
+  static final String PATH = "/api/v1/snapshot";
+
   private static final Logger log = LoggerFactory.getLogger(BackupStream.class);
 
   private final PaneCalls calls;

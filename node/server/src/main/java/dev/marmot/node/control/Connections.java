@@ -101,6 +101,11 @@ final class Connections extends ChannelInboundHandlerAdapter {
             });
   }
 
+  /** Ends the connection of a request, and drops what has not been sent yet. */
+  void abort(HttpServerRequest request) {
+    find(request).ifPresent(open -> close(open.channel()));
+  }
+
   private Optional<Open> find(HttpServerRequest request) {
     SocketAddress remote = request.connection().remoteAddress(true);
     return Optional.ofNullable(

@@ -33,7 +33,7 @@ final class HttpApi {
   /** Paths whose own verb is answered before a route is looked for. */
   private static final Map<String, HttpMethod> ELSEWHERE =
       Map.of(
-          "/api/v1/snapshot",
+          BackupStream.PATH,
           HttpMethod.GET,
           ChangeStreams.PATH,
           HttpMethod.GET,
@@ -157,17 +157,6 @@ final class HttpApi {
   }
 
   void handle(HttpServerRequest request, PaneCalls calls) {
-    if (request.path().equals("/api/v1/snapshot") && request.method().equals(HttpMethod.GET)) {
-      var unused =
-          new BackupStream(calls)
-              .send(request)
-              .exceptionally(
-                  failure -> {
-                    send(request, error(failure));
-                    return null;
-                  });
-      return;
-    }
     Route route = routes.get(request.path());
     HttpMethod verb = route == null ? ELSEWHERE.get(request.path()) : route.method();
     if (verb == null) {

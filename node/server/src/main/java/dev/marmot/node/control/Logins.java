@@ -24,6 +24,7 @@ record Logins(Sessions sessions, String cookieName) {
           HttpApi.refuse(request, 400, "cannot log in without the header Authorization");
           return true;
         }
+        login.ifPresent(sessions::end); // its cookie is replaced, so no logout could end it
         audit.log("log in", "done");
         answer(request, sessions.begin(visitor).token().reveal(), Sessions.LASTS);
       }

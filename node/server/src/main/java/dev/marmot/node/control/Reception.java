@@ -11,6 +11,7 @@ import io.vertx.grpcio.server.GrpcIoServiceBridge;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,9 @@ final class Reception {
 
   /** Requests of gRPC are a few fields; those of HTTP have theirs in the address. */
   private static final int MOST_BODY_BYTES = 64 << 10;
+
+  /** Between two checks that the user of a download still has access. */
+  private static final long CHECK_MILLIS = 250;
 
   /** The page loads nothing from elsewhere, and nobody shows or embeds anything of the pane. */
   private static final Map<String, String> HEADERS =
@@ -107,27 +111,50 @@ final class Reception {
     connections.admitted(request);
     request.resume();
     PaneCalls his = calls.of(new Audit(visitor.name(), caller.remote()), visitor.role());
+    BooleanSupplier welcome = access.welcome(caller, visitor);
     if (isGrpc(request)) {
       GrpcIoServer grpc =
           GrpcIoServer.server(vertx, new GrpcServerOptions().setMaxMessageSize(MOST_BODY_BYTES));
       GrpcIoServiceBridge.bridge(his.service()).bind(grpc);
-      GrpcIoServiceBridge.bridge(
-              subscriptions.service(request.response(), () -> access.stands(visitor)))
-          .bind(grpc);
+      GrpcIoServiceBridge.bridge(subscriptions.service(request.response(), welcome)).bind(grpc);
       grpc.handle(request);
     } else if (request.path().equals(ChangeStreams.PATH)
         && request.method().equals(HttpMethod.GET)) {
-      subscriptions.open(request, () -> access.stands(visitor));
+      subscriptions.open(request, welcome);
     } else if (request.path().equals(StatusStream.PATH)
         && request.method().equals(HttpMethod.GET)) {
-      if (!stream.open(request, () -> access.stands(visitor))) {
+      if (!stream.open(request, welcome)) {
         refuse(
             request,
             new ControlException(Kind.BUSY, "cannot open a stream: too many are open; close one"));
       }
+    } else if (request.path().equals(BackupStream.PATH)
+        && request.method().equals(HttpMethod.GET)) {
+      download(request, his, welcome);
     } else if (!logins.handle(request, caller, visitor)) {
       http.handle(request, his);
     }
+  }
+
+  private void download(HttpServerRequest request, PaneCalls his, BooleanSupplier welcome) {
+    long timer =
+        vertx.setPeriodic(
+            CHECK_MILLIS,
+            id -> {
+              if (!welcome.getAsBoolean()) {
+                connections.abort(request);
+              }
+            });
+    var unused =
+        new BackupStream(his)
+            .send(request)
+            .whenComplete(
+                (sent, failure) -> {
+                  var unusedWas = vertx.cancelTimer(timer);
+                  if (failure != null) {
+                    HttpApi.refuse(request, Faults.of(failure));
+                  }
+                });
   }
 
   /** Also one that does not name its length. Only gRPC reads a body, with a limit of its own. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Browsers that have logged in: from then on each proves it by a cookie. Thread-safe. */
@@ -19,6 +20,16 @@ final class Sessions {
 
   @GuardedBy("this")
   private final List<Login> oldestFirst = new ArrayList<>();
+
+  private final LongSupplier nanos;
+
+  Sessions() {
+    this(System::nanoTime);
+  }
+
+  Sessions(LongSupplier nanos) {
+    this.nanos = nanos;
+  }
 
   /**
    * One of them.
@@ -34,7 +45,7 @@ final class Sessions {
     if (own.size() >= MOST_OF_ONE) {
       end(own.get(0));
     }
-    Login login = new Login(visitor, draw(), draw(), System.nanoTime() + LASTS.toNanos());
+    Login login = new Login(visitor, draw(), draw(), nanos.getAsLong() + LASTS.toNanos());
     oldestFirst.add(login);
     return login;
   }
@@ -46,7 +57,7 @@ final class Sessions {
   }
 
   synchronized Optional<Login> find(@Nullable String token) {
-    oldestFirst.removeIf(login -> login.endNanos() - System.nanoTime() < 0);
+    oldestFirst.removeIf(login -> login.endNanos() - nanos.getAsLong() < 0);
     return oldestFirst.stream()
         .filter(login -> token != null && login.token().matches(token))
         .findFirst();

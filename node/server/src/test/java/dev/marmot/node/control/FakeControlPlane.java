@@ -56,11 +56,17 @@ public final class FakeControlPlane implements ControlPlane {
   public volatile HistoryReply history = HistoryReply.getDefaultInstance();
   public volatile ControlException.Kind noFeed = ControlException.Kind.INVALID;
 
+  /** Serves a subscription. */
+  public volatile Consumer<Consumer<List<ChangeEvent>>> feed =
+      batches -> {
+        throw new ControlException(noFeed, "this node keeps no feed");
+      };
+
   /** Called at each look at the conflicts. */
   public volatile Runnable onConflicts = () -> {};
 
   private final LongWork work = new LongWork();
-  private final CallHandlers handlers =
+  public final CallHandlers handlers =
       cluster
           .addTo(new CallHandlers())
           .atOnce(ControlGrpc.getStatusMethod(), request -> status)
@@ -155,6 +161,6 @@ public final class FakeControlPlane implements ControlPlane {
 
   @Override
   public void changes(ChangesRequest request, Consumer<List<ChangeEvent>> batches) {
-    throw new ControlException(noFeed, "this node keeps no feed");
+    feed.accept(batches);
   }
 }
