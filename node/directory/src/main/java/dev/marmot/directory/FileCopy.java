@@ -45,7 +45,7 @@ final class FileCopy implements FileContent {
   }
 
   /**
-   * With time, permissions and, if this user may, the owner. The copy is on the disk when this
+   * With time, permissions, ACL and, if this user may, the owner. The copy is on the disk when this
    * returns.
    */
   static void copy(Path from, Path to) throws IOException {
@@ -64,9 +64,18 @@ final class FileCopy implements FileContent {
       SparseFiles.extend(both.copy, source.length());
       both.copy.truncate(source.length());
       Files.setLastModifiedTime(to, FileTime.from(stat.modified(), TimeUnit.NANOSECONDS));
+      copyAcl(from, to);
       Metadata.setMode(to, stat.mode());
       setOwner(to, stat);
       both.copy.force(true);
+    }
+  }
+
+  private static void copyAcl(Path from, Path to) throws IOException {
+    try {
+      Acls.copy(from, to);
+    } catch (FileSystemException e) { // as on a volume without ACLs
+      log.atWarn().addKeyValue("reason", e.getMessage()).log("a copy lacks its file's ACL");
     }
   }
 

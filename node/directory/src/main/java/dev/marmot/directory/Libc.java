@@ -59,6 +59,12 @@ final class Libc {
 
   static native int fallocate(int descriptor, int mode, long offset, long length);
 
+  static native long lgetxattr(byte[] path, String name, byte[] value, long size);
+
+  static native int lremovexattr(byte[] path, String name);
+
+  static native int lsetxattr(byte[] path, String name, byte[] value, long size, int flags);
+
   static native long lseek(int descriptor, long offset, int whence);
 
   static native int poll(int[] descriptorAndEvents, long count, int millis);

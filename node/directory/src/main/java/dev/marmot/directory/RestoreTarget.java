@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,10 @@ public final class RestoreTarget implements Closeable {
     this.root = Files.createDirectories(directory).toRealPath();
     this.staging = root.resolve(STAGING);
     LongPaths.delete(staging);
-    Metadata.setMode(Files.createDirectory(staging), FileAudit.OWNER_ACCESS);
+    // A chmod would clear the set-group-ID bit, through which the files inherit their group.
+    Files.createDirectory(
+        staging,
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     FileTree.sync(root);
   }
 

@@ -288,7 +288,7 @@ final class Restorer {
       progress = true;
       budget -= (int) Math.min(item.entry().getLength(), BYTES_PER_PASS);
     }
-    if (whole == StagedFiles.Whole.YES) {
+    if (whole == StagedFiles.Whole.YES && staged.adoptRights(item)) {
       remove(item.path());
       staged.place(item);
     }

@@ -10,6 +10,7 @@ import dev.marmot.proto.v1.StageRequest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ final class StagedFiles {
   private static final Pattern NAME = Pattern.compile("(\\d{1,19})-(\\d{1,19})-(\\p{XDigit}{16})");
   private static final int VERIFIED_BLOCKS_PER_PASS = 1024;
   private static final long CLEAN_UP_MILLIS = 1_000;
+  private static final int SET_GROUP_ID = 02000;
 
   private final ReplicaParts parts;
   private final FileTree tree;
@@ -221,6 +223,36 @@ final class StagedFiles {
     }
     staged.verified = end;
     return end == blocks ? Whole.YES : Whole.VERIFYING;
+  }
+
+  /**
+   * Gives a whole one the group and the ACL that it would get if it were written at the row's path:
+   * those of the file there, or else what the folder passes on.
+   *
+   * @return false if this user may not, so that its blocks have to be copied
+   */
+  boolean adoptRights(Manifest.Item item) throws IOException {
+    String path = find(manifest.soleStagedFile(item.id()).orElseThrow()).orElseThrow().path;
+    Path file = tree.resolve(path);
+    Path place = tree.resolve(item.path());
+    boolean replaces = tree.is(item.path(), FileStat.Type.FILE);
+    Path model = replaces ? place : place.resolveSibling(".");
+    FileStat stat = FileStat.of(model);
+    try {
+      if (replaces || (stat.specialMode() & SET_GROUP_ID) != 0) {
+        Files.setAttribute(file, "unix:gid", stat.gid(), LinkOption.NOFOLLOW_LINKS);
+      }
+      if (replaces) {
+        Acls.copy(model, file);
+      } else {
+        Acls.inherit(model, file);
+      }
+    } catch (FileSystemException e) {
+      log.atDebug().setCause(e).log("copying a staged file, so that it inherits from its folder");
+      return false;
+    }
+    Metadata.setMode(file, FileAudit.OWNER_READ_WRITE);
+    return true;
   }
 
   /**

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.DatabaseLock;
+import dev.marmot.sqlite.db.InheritedRights;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.hooks.Cleanup;
@@ -79,7 +80,7 @@ public final class SnapshotFile {
             "save the backup " + target,
             next,
             () -> {
-              appear(Files.move(finished, next), target, replace);
+              appear(InheritedRights.move(finished, next), target, replace);
               return target;
             });
   }

@@ -6,6 +6,7 @@ import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.InheritedRights;
 import dev.marmot.sqlite.db.Ownership;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
@@ -140,7 +141,7 @@ public final class Adoption {
         throw new FileAlreadyExistsException(target.toString());
       }
       try {
-        Files.move(snapshot, next);
+        InheritedRights.move(snapshot, next);
         Ownership.assignNew(next);
         renew(next);
         WalSync.force(next);
