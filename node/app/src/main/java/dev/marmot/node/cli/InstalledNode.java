@@ -192,7 +192,9 @@ record InstalledNode(Environment environment) {
                         state
                             .filter(it -> Path.of(file).startsWith(it.path()))
                             .map(it -> it.certificates().authority())));
-    return PaneClient.open(pane, key, tls);
+    PaneClient client = PaneClient.open(pane, key, tls);
+    state.map(StateDirectory::path).ifPresent(client::expectNodeOf);
+    return client;
   }
 
   private Optional<Path> named() {

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** How this node and the others recognise each other. Thread-safe. */
-public record PeerSecurity(Optional<NodeTls> tls, Optional<Watched<List<byte[]>>> secret) {
+public record PeerSecurity(
+    Optional<NodeTls> tls, Optional<Watched<List<byte[]>>> secret, boolean insecure) {
   /** For the connections between nodes. */
   public Trust trust() {
-    return Trust.of(tls.map(Trust.Tls.class::cast), secret.map(keys -> keys::get));
+    return Trust.of(tls.map(Trust.Tls.class::cast), secret.map(keys -> keys::get))
+        .insecure(insecure);
   }
 
   /** In a few words, for the status. */

@@ -33,8 +33,13 @@ final class SecurityOptions {
 
   PeerSecurity peers(Optional<NodeId> self, Address bind) {
     int before = values.faults().size();
-    PeerSecurity security = new PeerSecurity(self.flatMap(this::tls), secret());
-    boolean open = !values.flag("insecure", false) && !security.trust().asksForProof();
+    boolean insecure = values.flag("insecure", false);
+    PeerSecurity security =
+        new PeerSecurity(
+            self.flatMap(this::tls),
+            secret(),
+            insecure || (insecureByDefault && !bind.isLoopback()));
+    boolean open = !insecure && !security.trust().asksForProof();
     boolean exposed = open && !bind.isLoopback();
     if (exposed && insecureByDefault && values.given("insecure").isEmpty()) {
       notes.add(KeptDefaults.UNAUTHENTICATED);

@@ -21,12 +21,15 @@ final class PaneCalls {
 
   private final Optional<Audit> audit;
   private final Role role;
+  private final boolean guest;
 
   PaneCalls(ControlPlane plane, Executor pool) {
-    this(plane, pool, Optional.empty(), Role.VIEWER);
+    this(plane, pool, Optional.empty(), Role.VIEWER, false);
   }
 
-  private PaneCalls(ControlPlane plane, Executor pool, Optional<Audit> audit, Role role) {
+  private PaneCalls(
+      ControlPlane plane, Executor pool, Optional<Audit> audit, Role role, boolean guest) {
+    this.guest = guest;
     this.role = role;
     this.audit = audit;
     this.plane = plane;
@@ -38,8 +41,9 @@ final class PaneCalls {
   }
 
   /** The same for somebody, whose changes are written into the audit log. */
-  PaneCalls of(Audit who, Role allowed) {
-    return new PaneCalls(plane, pool, Optional.of(who), allowed);
+  PaneCalls of(Audit who, Visitor visitor) {
+    return new PaneCalls(
+        plane, pool, Optional.of(who), visitor.role(), visitor.equals(Visitor.GUEST));
   }
 
   <Q, R> CompletionStage<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -63,7 +67,8 @@ final class PaneCalls {
 
   private <Q, R> CompletionStage<R> ask(MethodDescriptor<Q, R> method, Q request) {
     return onPool(node -> node.call(method, Permissions.limit(method, request, role)))
-        .thenCompose(Function.identity());
+        .thenCompose(Function.identity())
+        .thenApply(reply -> guest ? Permissions.forGuest(method, reply) : reply);
   }
 
   <T> CompletionStage<T> onPool(Function<ControlPlane, T> question) {

@@ -14,6 +14,7 @@ import dev.marmot.proto.v1.ControlGrpc.ControlBlockingStub;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.SubscriptionsGrpc;
+import dev.marmot.raft.LocalSockets;
 import dev.marmot.raft.NetworkFaults;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -24,14 +25,17 @@ import io.vertx.core.net.SocketAddress;
 import io.vertx.grpc.client.GrpcClientOptions;
 import io.vertx.grpcio.client.GrpcIoClient;
 import io.vertx.grpcio.client.GrpcIoClientChannel;
+import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -53,6 +57,7 @@ public final class PaneClient implements AutoCloseable {
   private final InetSocketAddress resolved;
   private final Optional<ClientTls> tls;
   private volatile boolean escapes;
+  private volatile Optional<Path> stateDirectory = Optional.empty();
 
   private PaneClient(
       Vertx vertx,
@@ -178,10 +183,44 @@ public final class PaneClient implements AutoCloseable {
     if (!PaneProbe.takesConnections(resolved)) {
       throw faults.nobody(); // certainly not sent, which the failure of a call would not say
     }
+    if (tls.isEmpty()) {
+      stateDirectory.ifPresent(state -> checkListeners(state, faults));
+    }
     try {
       return shown(method.apply(stub.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)));
     } catch (StatusRuntimeException e) {
       throw faults.of(e, () -> PaneProbe.look(resolved, tls));
+    }
+  }
+
+  /**
+   * From now on calls go only to a port of the user who owns this state directory, of this user or
+   * of root. While the node is down, another user could take its port and collect its key.
+   */
+  public void expectNodeOf(Path state) {
+    stateDirectory = Optional.of(state);
+  }
+
+  private void checkListeners(Path state, PaneFaults faults) {
+    try {
+      Set<Integer> users = LocalSockets.listeners(resolved);
+      if (users.isEmpty() && resolved.getAddress().isLoopbackAddress()) {
+        throw faults.nobody();
+      }
+      for (int uid : users) {
+        if (!LocalSockets.isSelfOrRoot(uid) && uid != LocalSockets.ownerOf(state)) {
+          throw new ControlException(
+              Kind.UNAVAILABLE,
+              "cannot reach a node at %s: user %s listens there, who does not own %s; stop that process, and start the node"
+                  .formatted(pane, Integer.toUnsignedString(uid), state));
+        }
+      }
+    } catch (IOException e) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot tell which user listens at %s: cannot read %s; give --pane and set AUTH_KEY"
+              .formatted(pane, e.getMessage()),
+          e);
     }
   }
 

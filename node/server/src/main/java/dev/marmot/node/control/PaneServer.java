@@ -41,6 +41,8 @@ public final class PaneServer implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService pool;
   private final ExecutorService hashing;
+  private final ExecutorService lookups;
+  private final LocalhostGuard guard = new LocalhostGuard();
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private PaneServer(Vertx vertx, HttpServer server, String name) {
@@ -48,6 +50,7 @@ public final class PaneServer implements AutoCloseable {
     this.server = server;
     this.pool = pool(name + "-pane-", THREADS, WAITING_REQUESTS);
     this.hashing = pool(name + "-passwords-", 1, WAITING_PASSWORDS);
+    this.lookups = pool(name + "-local-users-", 1, BACKLOG);
   }
 
   /**
@@ -71,18 +74,21 @@ public final class PaneServer implements AutoCloseable {
         vertx.createHttpServer(tls.map(now -> now.addTo(options())).orElseGet(PaneServer::options));
     PaneServer pane = new PaneServer(vertx, server, name);
     Sessions sessions = new Sessions();
+    PaneCalls calls = new PaneCalls(plane, pane.pool);
     Reception reception =
         new Reception(
             vertx,
             connections,
-            new PaneCalls(plane, pane.pool),
+            calls,
             new Access(config, sessions, pane.hashing),
+            new LocalAccess(calls, pane.lookups),
             new Logins(sessions, "marmot-session-" + name));
     server
         .requestHandler(reception::handle)
         .exceptionHandler(PaneServer::broken)
         .connectionHandler(connection -> connection.exceptionHandler(PaneServer::broken));
     try {
+      pane.guard.reserve(config.bind());
       var unused = await(server.listen(address));
     } catch (IOException e) {
       pane.close();
@@ -180,7 +186,7 @@ public final class PaneServer implements AutoCloseable {
     if (closed.getAndSet(true)) {
       return;
     }
-    try {
+    try (guard) {
       // First the connections: closed together with its threads, one in which a call has just come
       // in may stay open, and its caller waits for an answer for as long as this process lives.
       var unusedServer = await(server.close());
@@ -190,6 +196,7 @@ public final class PaneServer implements AutoCloseable {
     } finally {
       pool.shutdownNow();
       hashing.shutdownNow();
+      lookups.shutdownNow();
     }
   }
 }

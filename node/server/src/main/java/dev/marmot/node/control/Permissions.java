@@ -3,6 +3,7 @@ package dev.marmot.node.control;
 import dev.marmot.node.trust.Role;
 import dev.marmot.proto.v1.ApplicationRequest;
 import dev.marmot.proto.v1.ControlGrpc;
+import dev.marmot.proto.v1.StatusReply;
 import io.grpc.MethodDescriptor;
 import java.util.HashMap;
 import java.util.Map;
@@ -55,6 +56,11 @@ final class Permissions {
           "/api/v1/jobs",
           "/api/v1/jobs/cancel");
 
+  /** Unlike viewers, guests see neither the log, which has rows and paths, nor the schema. */
+  private static final Set<String> SAME_FOR_ALL =
+      Set.of(
+          "Barrier", "Position", "Wait", "Primary", "Shards", "/metrics", "/api/v1/openapi.json");
+
   /** The calls of {@code control.proto} by their two paths. */
   private static final Map<String, String> CALLS = calls();
 
@@ -76,6 +82,31 @@ final class Permissions {
         ? method.parseRequest(
             restart.toBuilder().setKeepStopped(true).build().toByteString().newInput())
         : request;
+  }
+
+  /** Whether guests get the same answer as admins. */
+  static boolean isSameForAll(String path) {
+    return SAME_FOR_ALL.contains(CALLS.getOrDefault(path, path));
+  }
+
+  /** Whether any user of this machine is answered by a node without credentials. */
+  static boolean isForGuests(String path) {
+    return isSameForAll(path) || "Status".equals(CALLS.get(path));
+  }
+
+  /** Whether {@code marmot migrate} needs it, which the owner of the database runs. */
+  static boolean isForMigrations(String path) {
+    return "SpreadKeys".equals(CALLS.get(path));
+  }
+
+  /** Takes the list of the application's busiest files out of a reply for a guest. */
+  static <R> R forGuest(MethodDescriptor<?, R> method, R reply) {
+    if (reply instanceof StatusReply status && status.hasDirectory()) {
+      StatusReply.Builder shown = status.toBuilder();
+      shown.getDirectoryBuilder().clearCostliest();
+      return method.parseResponse(shown.build().toByteString().newInput());
+    }
+    return reply;
   }
 
   /** The least role that is answered at a path of HTTP or gRPC. */

@@ -11,6 +11,7 @@ import io.vertx.grpcio.server.GrpcIoServiceBridge;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,17 +43,25 @@ final class Reception {
   private final Connections connections;
   private final PaneCalls calls;
   private final Access access;
+  private final LocalAccess local;
   private final Logins logins;
   private final HttpApi http = new HttpApi();
   private final Page page = new Page();
   private final StatusStream stream;
   private final ChangeStreams subscriptions;
 
-  Reception(Vertx vertx, Connections connections, PaneCalls calls, Access access, Logins logins) {
+  Reception(
+      Vertx vertx,
+      Connections connections,
+      PaneCalls calls,
+      Access access,
+      LocalAccess local,
+      Logins logins) {
     this.vertx = vertx;
     this.connections = connections;
     this.calls = calls;
     this.access = access;
+    this.local = local;
     this.logins = logins;
     this.subscriptions = new ChangeStreams(calls.plane());
     this.stream = new StatusStream(vertx, calls);
@@ -94,7 +103,15 @@ final class Reception {
     }
     boolean changes = isGrpc(request) || !request.method().equals(HttpMethod.GET);
     request.pause(); // looking at a password takes a while
-    Future.fromCompletionStage(access.admit(caller, path, changes), vertx.getOrCreateContext())
+    CompletableFuture<Visitor> admitted =
+        access
+            .admit(caller, path, changes)
+            .thenCompose(
+                visitor ->
+                    visitor.equals(Visitor.LOCAL)
+                        ? local.admit(request, caller, path)
+                        : CompletableFuture.completedFuture(visitor));
+    Future.fromCompletionStage(admitted, vertx.getOrCreateContext())
         .onSuccess(visitor -> answer(request, caller, visitor))
         .onFailure(refusal -> refuse(request.resume(), Faults.of(refusal)));
   }
@@ -110,7 +127,7 @@ final class Reception {
     }
     connections.admitted(request);
     request.resume();
-    PaneCalls his = calls.of(new Audit(visitor.name(), caller.remote()), visitor.role());
+    PaneCalls his = calls.of(new Audit(visitor.name(), caller.remote()), visitor);
     BooleanSupplier welcome = access.welcome(caller, visitor);
     if (isGrpc(request)) {
       GrpcIoServer grpc =

@@ -14,6 +14,12 @@ record Visitor(String name, Role role, Optional<User> user) {
   /** No user can have these names. */
   static final Visitor LOCAL = new Visitor("(this machine)", Role.ADMIN, Optional.empty());
 
+  /** On loopback without credentials, and not known to be the node's user or root. */
+  static final Visitor GUEST = new Visitor("(local guest)", Role.VIEWER, Optional.empty());
+
+  static final Visitor DATABASE_OWNER =
+      new Visitor("(database owner)", Role.VIEWER, Optional.empty());
+
   static final Visitor KEY = new Visitor("(AUTH_KEY)", Role.ADMIN, Optional.empty());
 
   static Visitor of(User user) {

@@ -27,6 +27,7 @@ import dev.marmot.proto.v1.ShardsRequest;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -53,6 +54,20 @@ class PaneServerTest {
   private final HttpClient http = HttpClient.newBuilder().version(Version.HTTP_1_1).build();
   private final Address address = freeAddress();
   private PaneServer pane = open(AuthKey.NONE);
+
+  @Test
+  void otherAddressOfLocalhost_cannotBeTaken() throws IOException {
+    InetAddress six = InetAddress.getByName("::1");
+    assumeTrue(hasIpv6(), "this machine has no IPv6");
+    assertThatThrownBy(() -> new ServerSocket(address.port(), 1, six).close())
+        .isInstanceOf(BindException.class);
+
+    pane.close();
+    try (ServerSocket taken = new ServerSocket(address.port(), 1, six)) {
+      assertThatThrownBy(() -> open(AuthKey.NONE))
+          .hasMessageContainingAll(taken.getLocalPort() + "", "another process uses the port");
+    }
+  }
 
   private static Address freeAddress() {
     return new Address("localhost", FreePorts.next());
@@ -329,7 +344,7 @@ class PaneServerTest {
 
   @Test
   void ipv6_isAnswered() throws IOException {
-    Address loopback = new Address("::1", address.port());
+    Address loopback = new Address("::1", FreePorts.next());
     assumeTrue(hasIpv6(), "this machine has no IPv6");
 
     try (PaneServer server = PaneServer.open("n1", new PaneConfig(loopback, AuthKey.NONE), plane);

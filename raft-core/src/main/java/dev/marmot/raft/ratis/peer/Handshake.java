@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.PeerHello;
 import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.proto.v1.PeerRequest;
 import dev.marmot.raft.ClusterSecret;
+import dev.marmot.raft.LocalSockets;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.Trust;
@@ -14,12 +15,14 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -84,6 +87,7 @@ final class Handshake {
       wire.greet(hello);
       PeerReply greeting = wire.greeted(PeerReply.parser());
       ByteString challenge = body(greeting);
+      checkLocalUser("it"); // a socket has an owner only once it is accepted
       checkFormat("its version", greeting.getFormat());
       if (trust.secret().isPresent()) {
         prove(wire, new SecretProof(hello, challenge), trust.secret().get());
@@ -169,7 +173,7 @@ final class Handshake {
         method -> trust.tls().map(tls -> tls.allows(chain, method)).orElse(true));
   }
 
-  private void checkCaller(PeerHello hello) throws DistrustException {
+  private void checkCaller(PeerHello hello) throws IOException {
     if (trust.tls().isPresent() && chain.length == 0) {
       throw new DistrustException(
           "the caller speaks plain text, the node that it calls TLS only; " + SAME_TLS);
@@ -181,7 +185,33 @@ final class Handshake {
       throw new DistrustException("the caller does not say which node it is");
     }
     checkCertificate(caller(hello));
+    checkLocalUser("the caller");
     checkFormat("the caller's version", hello.getFormat());
+  }
+
+  /** Any user of this machine can call a loopback port, or take that of a node which is down. */
+  private void checkLocalUser(String who) throws IOException {
+    boolean loopback =
+        socket.getLocalAddress().isLoopbackAddress() || socket.getInetAddress().isLoopbackAddress();
+    if (!loopback || trust.asksForProof() || trust.insecure()) {
+      return;
+    }
+    OptionalInt user;
+    try {
+      user =
+          LocalSockets.peer(
+              new InetSocketAddress(socket.getLocalAddress(), socket.getLocalPort()),
+              new InetSocketAddress(socket.getInetAddress(), socket.getPort()));
+    } catch (IOException e) {
+      throw new DistrustException(
+          "cannot read %s to tell local users apart; %s".formatted(e.getMessage(), SAME_SECRET), e);
+    }
+    int uid = user.orElseThrow(EOFException::new);
+    if (!LocalSockets.isSelfOrRoot(uid)) {
+      throw new DistrustException(
+          "%s runs as another user (%s); run all nodes as one user, or %s"
+              .formatted(who, Integer.toUnsignedString(uid), SAME_SECRET));
+    }
   }
 
   private void checkFormat(String whose, int format) throws DistrustException {
