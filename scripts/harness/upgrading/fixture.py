@@ -7,6 +7,7 @@ import zipfile
 
 from ..cluster import Cluster, new_nodes
 from . import stopped_directory, stopped_setup
+from .killed_modes import KilledPrimary, KilledWriters
 from .stopped import LARGE, Listing, StoppedCluster
 from .stopped_modes import StoppedPrimary, StoppedWriters
 
@@ -22,25 +23,31 @@ def write(home: str, old: str, is_format_one: bool, target: str) -> None:
     _pack(home, stopped.listings, target)
 
 
-def write_mode(home: str, old: str, writers: str, target: str) -> None:
+def write_mode(home: str, old: str, stored: int, writers: str, target: str) -> None:
     """Stores a cluster of format 3 or later that has default options, apart from --writers."""
     nodes = new_nodes(home, 3, *(["--writers=primary"] if writers == "primary" else []))
     for node in nodes:
         node.launcher = old
     with Cluster(nodes) as cluster:
         stopped: StoppedPrimary | StoppedWriters
-        stopped = StoppedPrimary(home, cluster) if writers == "primary" else StoppedWriters(home, cluster)
+        if writers == "primary":
+            stopped = (KilledPrimary if stored >= 6 else StoppedPrimary)(home, cluster)
+        else:
+            stopped = (KilledWriters if stored >= 6 else StoppedWriters)(home, cluster)
         stopped.make()
     pathlib.Path(home, "expected.json").write_text(json.dumps(stopped.expected, indent=1), "utf-8")
     _pack(home, stopped.listings, target)
 
 
-def write_tree(home: str, old: str, is_setup: bool, target: str) -> None:
+def write_tree(home: str, old: str, stored: int, is_setup: bool, target: str) -> None:
     """Stores state directories or a cluster with --data-dir. Their links, permissions and times need a tar file."""
     root = pathlib.Path(home)
-    state = stopped_setup if is_setup else stopped_directory
-    state.make(root, old)
-    parts = sorted(path.relative_to(root) for name in state.PARTS for path in root.glob(name))
+    if is_setup:
+        stopped_setup.make(root, old)
+    else:
+        stopped_directory.make(root, old, has_unapplied=stored >= 6)
+    names = stopped_setup.PARTS if is_setup else stopped_directory.PARTS
+    parts = sorted(path.relative_to(root) for name in names for path in root.glob(name))
     subprocess.run(["tar", "--format=posix", "--exclude=in_use.lock", "-I", "zstd -19", "-cf", os.path.abspath(target),
                     *parts], cwd=home, check=True)
 

@@ -12,16 +12,17 @@ from ..node import SCRIPTS
 from . import fixture, format_one, rolling_directory, rolling_modes, together
 
 # By the format that each writes.
-RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d"}
-# By format. Only the newest release rolls.
+RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d", 6: "c1b63466"}
+ROLLING: dict[str, Callable[[str, str], None]] = {
+    "all": partial(rolling_modes.check, has_primary=False), "primary": partial(rolling_modes.check, has_primary=True),
+    "directory": rolling_directory.check}
+# By format. Only the present format and its predecessor roll.
 SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
     1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
     4: {"all": together.check, "directory": rolling_directory.check_half_way,
         "long-names": rolling_directory.check_long_names},
-    5: {"all": partial(rolling_modes.check, has_primary=False),
-        "primary": partial(rolling_modes.check, has_primary=True), "directory": rolling_directory.check}}
-FIXTURES = {3: ["all", "primary"], 4: ["all", "primary", "directory", "init"],
-            5: ["all", "primary", "directory", "init"]}
+    5: ROLLING, 6: ROLLING}
+FIXTURES = {3: ["all", "primary"]} | {number: ["all", "primary", "directory", "init"] for number in (4, 5, 6)}
 
 
 def build(commit: str, folder: str) -> str:
@@ -58,9 +59,9 @@ def _run(commit: str, home: str, options: argparse.Namespace) -> None:
     if options.fixture and stored < 3:
         fixture.write(home, old, stored == 1, options.fixture)
     elif options.fixture and names[0] in ("directory", "init"):
-        fixture.write_tree(home, old, names[0] == "init", options.fixture)
+        fixture.write_tree(home, old, stored, names[0] == "init", options.fixture)
     elif options.fixture:
-        fixture.write_mode(home, old, names[0], options.fixture)
+        fixture.write_mode(home, old, stored, names[0], options.fixture)
     else:
         for name in names:
             print(f" scenario {name}", flush=True)
@@ -70,12 +71,12 @@ def _run(commit: str, home: str, options: argparse.Namespace) -> None:
 def main() -> None:
     """scripts/check upgrade."""
     parser = command.parser("check upgrade", f"""\
-Builds an earlier release, runs three nodes of it, and upgrades them to this version: {RELEASES[5]} rolls while
-applications write; with older ones, a cluster that is half way must say what to do. Without a commit, checks all.
+Builds an earlier release, runs three nodes of it, and upgrades them to this version. Without a commit, checks all.
+{RELEASES[5]} and {RELEASES[6]} roll while applications write; with older ones, a half upgraded cluster must say what to do.
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(SCENARIOS[5])} and long-names;"
+    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(ROLLING)} and long-names;"
                                                  f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()

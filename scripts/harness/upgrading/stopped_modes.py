@@ -41,7 +41,7 @@ def _bulk(label: str) -> str:
 
 
 @contextlib.contextmanager
-def _transaction(node: Node, sql: str) -> Iterator[None]:
+def transaction(node: Node, sql: str) -> Iterator[None]:
     """Commits at the end of the block. Until then the node cannot apply anything."""
     with contextlib.closing(node.connect()) as db:
         db.executescript(f"BEGIN IMMEDIATE; {sql}")
@@ -52,20 +52,23 @@ def _transaction(node: Node, sql: str) -> Iterator[None]:
 class _Stopped:
     """The steps that both modes have. Confined to the main thread."""
 
+    schema, rules = SCHEMA, RULES
+
     def __init__(self, home: str, cluster: Cluster) -> None:
         self.cluster = cluster
         self.one, self.two, self.three = cluster.nodes
-        self.oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA + FIRST_ROWS)
+        self.oracle = Oracle(os.path.join(home, "expected.db"), self.schema + FIRST_ROWS)
         self.listings: dict[int, Listing] = {}
         # lost: table, reason, losing node, and the lost value or else the key, of each conflict after the upgrade
         self.expected: dict[str, Any] = {"lost": []}
 
     def _start(self) -> None:
         for node in self.cluster.nodes:
-            node.create(SCHEMA + FIRST_ROWS)
+            node.create(self.schema + FIRST_ROWS)
         self.cluster.start()
         await_newest_format(self.cluster.nodes)
-        self.expected["policy"] = json.loads(self.one.ask(f"/api/v1/policy/change?add={quote(RULES)}", 60, "POST"))
+        policy = self.one.ask(f"/api/v1/policy/change?add={quote(self.rules)}", 60, "POST")
+        self.expected["policy"] = json.loads(policy)
         barrier(self.one)
 
     def _insert(self, node: Node, title: str) -> None:
@@ -115,8 +118,7 @@ class StoppedWriters(_Stopped):
             self._insert(node, f"sent {node.number}")
             barrier(node)
         self._conflict()
-        self._leave_three_behind()
-        self._leave_two_behind()
+        self._leave_behind()
         for node in self.cluster.nodes:
             self._write_unsent(node)
         self.oracle.write(self.one, "CREATE TABLE late(k TEXT PRIMARY KEY); INSERT INTO late VALUES('unsent')")
@@ -126,7 +128,7 @@ class StoppedWriters(_Stopped):
                     UPDATE post SET title='lost to a delete' WHERE id=2;
                     INSERT INTO comment SELECT 'orphan', id, 'lost its parent' FROM post WHERE id=3;
                     UPDATE name SET v='wins' WHERE c=4; {_bulk("later")}"""
-        with _transaction(self.two, later):
+        with transaction(self.two, later):
             self._commit(self.two, f"""UPDATE post SET title='lost column', body='merged', views=views+1 WHERE id=1;
                                        DELETE FROM post WHERE id IN (2, 3);
                                        UPDATE name SET v='lost row' WHERE c=4; {_bulk("earlier")}""")
@@ -135,6 +137,10 @@ class StoppedWriters(_Stopped):
                                   "comment ORPHANED 2 lost its parent", "name OVERWRITTEN 1 lost row"]
         for node in self.cluster.nodes:
             barrier(node)
+
+    def _leave_behind(self) -> None:
+        self._leave_three_behind()
+        self._leave_two_behind()
 
     def _leave_three_behind(self) -> None:
         majority = self.one, self.two
@@ -146,7 +152,7 @@ class StoppedWriters(_Stopped):
                    UPDATE name SET v='shadows' WHERE c=5;
                    INSERT OR {"IGNORE" if loser == 3 else "REPLACE"} INTO account VALUES(101, 'taken', '{owner[3]}');
                    INSERT INTO event VALUES('shadows a row')"""
-        with _transaction(self.three, later):
+        with transaction(self.three, later):
             self._commit(self.three, f"""UPDATE post SET body='merged in the shadow', views=views+10 WHERE id=4;
                                         UPDATE post SET title='lost shadowed column' WHERE id=5;
                                         UPDATE post SET title='lost to an unsent delete' WHERE id=6;
@@ -168,7 +174,7 @@ class StoppedWriters(_Stopped):
 
     def _leave_two_behind(self) -> None:
         later = "UPDATE post SET title='unsent', views=views+200 WHERE id IN (7, 8)"
-        with _transaction(self.two, later):
+        with transaction(self.two, later):
             self._commit(self.two, """UPDATE post SET body='unapplied', views=views+100 WHERE id IN (4, 7, 9);
                                       UPDATE post SET title='lost to an unsent update' WHERE id=8;
                                       DELETE FROM post WHERE id=10""")
@@ -186,6 +192,8 @@ class StoppedPrimary(_Stopped):
     not applied. Node 3 does not know that it was deposed, and has unsent commits that it must roll back.
     """
 
+    unapplied = "UPDATE post SET body='unapplied' WHERE id=9; DELETE FROM post WHERE id=10"
+
     def make(self) -> None:
         """Runs the nodes' version until that state is on disk, and no node runs."""
         self._start()
@@ -199,11 +207,14 @@ class StoppedPrimary(_Stopped):
         # Not after the stop: node 1 would then compare its tables, which hides a loss of change log rows.
         self.oracle.write(self.one, "CREATE TABLE late(k TEXT PRIMARY KEY); INSERT INTO late VALUES('sent')")
         self.one.ask("/api/v1/position", 60)
-        with _transaction(self.two, ""):
-            self._commit(self.two, "UPDATE post SET body='unapplied' WHERE id=9; DELETE FROM post WHERE id=10")
-            self.expected["term"] = self.one.status()["primary"]["term"]
-            self.cluster.kill_all()
+        with transaction(self.two, ""):
+            self._commit(self.two, self.unapplied)
+            self._kill_all()
         self._write_unsent(self.one)
+
+    def _kill_all(self) -> None:
+        self.expected["term"] = self.one.status()["primary"]["term"]
+        self.cluster.kill_all()
 
     def _depose(self, node: Node) -> None:
         """Kills a primary whose application goes on writing. Node 1 then writes under some of the same keys."""

@@ -58,7 +58,7 @@ final class StoredDirectoryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4, 5})
+  @ValueSource(ints = {4, 5, 6})
   @Tag("ci")
   void theCluster_keepsAcknowledgedFiles_andSetsTheUnconfirmedOneAside(int format)
       throws Exception {
@@ -99,7 +99,7 @@ final class StoredDirectoryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4, 5})
+  @ValueSource(ints = {4, 5, 6})
   void theBackup_restores(int format) throws Exception {
     StoredCluster.untar("format-" + format + "-directory", home);
     try (BackupFile backup = BackupFile.open(home.resolve("backup.db"), false);
@@ -111,7 +111,7 @@ final class StoredDirectoryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4, 5})
+  @ValueSource(ints = {4, 5, 6})
   void theStore_restoresItsSnapshotAndLaterChanges(int format) throws Exception {
     StoredCluster.untar("format-" + format + "-directory", home);
     Files.createDirectories(home.resolve("new/data"));

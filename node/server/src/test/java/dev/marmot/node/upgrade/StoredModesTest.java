@@ -18,6 +18,7 @@ import dev.marmot.proto.v1.PolicyReply;
 import dev.marmot.proto.v1.PolicyRequest;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,13 +36,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Clusters that releases of formats 3 to 5 wrote reach the rows that their applications' statements
- * give on a plain file. {@code scripts/harness/upgrading/stopped_modes.py} has those statements.
+ * Clusters that releases of formats 3 to 6 wrote reach the rows that their applications' statements
+ * give on a plain file. {@code scripts/harness/upgrading/stopped_modes.py} and {@code
+ * killed_modes.py} have those statements.
  */
 @Tag("ci")
 final class StoredModesTest {
@@ -66,6 +69,11 @@ final class StoredModesTest {
           "'orphan in '||\"table\" FROM pragma_foreign_key_check",
           "'integrity '||integrity_check FROM pragma_integrity_check");
 
+  /** From format 6 on, with the rules {@code overwrite} and {@code disposable}. */
+  private static final String LAST_WRITER_TABLES =
+      "SELECT name FROM sqlite_schema WHERE name IN ('label', 'cache')";
+
+  private static final String CONTENDED_TITLE = "SELECT title FROM post WHERE id=15";
   private static final String TICKET_KEYS = "SELECT id||' '||title FROM ticket ORDER BY id";
 
   @TempDir Path home;
@@ -77,7 +85,7 @@ final class StoredModesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, 4, 5})
+  @ValueSource(ints = {3, 4, 5, 6})
   void writers_keepUnsentCommitsAndConflicts_andGoOnMerging(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, "format-" + format + "-all");
     NODES.forEach(node -> start(cluster, node, Map.of()));
@@ -88,8 +96,21 @@ final class StoredModesTest {
     assertNothingIsLost(cluster);
   }
 
+  @Test
+  void theWriterWithUnappliedEntries_mayStartLast() throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-6-all");
+    start(cluster, 1, Map.of());
+    start(cluster, 3, Map.of());
+    control(1).awaitReady(SOON);
+    await().atMost(SOON).until(() -> status(1).getPendingChanges() == 0);
+    start(cluster, 2, Map.of());
+
+    assertNothingIsLost(cluster);
+    assertThat(query(plainFile(), CONTENDED_TITLE)).containsExactly("lost unless 2 is last");
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {3, 4, 5})
+  @ValueSource(ints = {3, 4, 5, 6})
   void thePrimary_keepsItsUnsentCommits_andTheDeposedOneRollsBack(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, "format-" + format + "-primary");
     // The mode comes from the files. Another winner of the election would roll node 1 back.
@@ -138,6 +159,9 @@ final class StoredModesTest {
       var unused =
           control(node).answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
     }
+    List<Object> lost = new ArrayList<>();
+    expected().getJsonArray("lost").forEach(lost::add);
+    followOrderOfUnsentWrites(cluster).forEach(lost::add);
     JsonObject stored = expected().getJsonObject("policy");
     for (int node : NODES) {
       Path database = cluster.file(node, "app.db");
@@ -154,11 +178,30 @@ final class StoredModesTest {
       await()
           .pollDelay(Duration.ZERO)
           .atMost(SOON)
-          .untilAsserted(() -> assertConflicts(cluster, node));
+          .untilAsserted(() -> assertConflicts(cluster, node, lost));
     }
   }
 
-  private void assertConflicts(StoredCluster cluster, int node) throws IOException {
+  /**
+   * Two nodes have unsent writes of the same values, and either may be ordered last. Gives the
+   * plain file the writes of that node, and returns the losses of the other.
+   */
+  private JsonArray followOrderOfUnsentWrites(StoredCluster cluster)
+      throws IOException, SQLException {
+    JsonObject orders = expected().getJsonObject("orders");
+    if (orders == null) {
+      return new JsonArray();
+    }
+    String title = query(cluster.file(1, "app.db"), CONTENDED_TITLE).get(0);
+    assertThat(orders.fieldNames()).contains(title);
+    for (Object write : orders.getJsonObject(title).getJsonArray("writes")) {
+      query(plainFile(), write.toString());
+    }
+    return orders.getJsonObject(title).getJsonArray("lost");
+  }
+
+  private void assertConflicts(StoredCluster cluster, int node, List<Object> lost)
+      throws IOException {
     ConflictsRequest all = ConflictsRequest.newBuilder().setLimit(1000).build();
     ConflictsReply log = control(node).answer(ControlGrpc.getConflictsMethod(), all);
     Path listing = cluster.file(node, "conflicts.json");
@@ -169,8 +212,7 @@ final class StoredModesTest {
     Stream<String> old = losses(entries.subList(0, stored)).distinct();
     assertThat(Stream.concat(old, losses(entries.subList(stored, entries.size()))))
         .as("conflicts of node " + node)
-        .containsExactlyInAnyOrderElementsOf(
-            expected().getJsonArray("lost").stream().map(String::valueOf).toList());
+        .containsExactlyInAnyOrderElementsOf(lost.stream().map(String::valueOf).toList());
   }
 
   private static Stream<String> losses(List<ConflictEntry> entries) {
@@ -195,6 +237,10 @@ final class StoredModesTest {
     List<String> rows = new ArrayList<>();
     for (String sql : QUERIES) {
       rows.addAll(query(database, "SELECT " + sql));
+    }
+    for (String table : query(database, LAST_WRITER_TABLES)) {
+      String sql = "SELECT '%1$s '||id||' '||quote(name)||' '||note||' '||size FROM %1$s";
+      rows.addAll(query(database, sql.formatted(table)));
     }
     return rows;
   }

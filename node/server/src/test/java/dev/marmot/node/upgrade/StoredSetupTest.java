@@ -41,7 +41,7 @@ final class StoredSetupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {4, 5})
+  @ValueSource(ints = {4, 5, 6})
   void bothServers_renewTheirCertificates_andShareAllRows(int format) throws Exception {
     StoredCluster.untar("format-" + format + "-init", home);
 
