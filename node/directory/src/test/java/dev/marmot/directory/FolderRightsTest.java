@@ -3,9 +3,12 @@ package dev.marmot.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,8 +19,13 @@ final class FolderRightsTest extends TwoNodes {
   private static final String WRITE =
       "head -c 9K /dev/urandom > %1$s/small; head -c 8M /dev/urandom > %1$s/large; chmod 640 %1$s/*";
 
+  /** Blocks are staged only if the standbys are a majority. */
   @BeforeEach
-  void start() throws IOException {
+  @Override
+  void createNodes() throws IOException {
+    cluster = new TestCluster(folder, 3, new Random(1));
+    one = cluster.node(1);
+    two = cluster.node(2);
     cluster.startWith(one);
     cluster.settle(one);
     change("mkdir uploads private");
@@ -38,6 +46,9 @@ final class FolderRightsTest extends TwoNodes {
   }
 
   private void assertAsOnPrimary(String folder) throws IOException {
+    assertThat(cluster.logs.logs.stream().flatMap(List::stream).mapToLong(ByteString::size).sum())
+        .as("bytes that were not staged")
+        .isLessThan(1 << 20);
     assertThat(acl(two, folder + "/large"))
         .isEqualTo(acl(two, folder + "/small"))
         .isEqualTo(acl(one, folder + "/large"));
