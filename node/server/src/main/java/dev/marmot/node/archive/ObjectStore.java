@@ -31,10 +31,26 @@ public interface ObjectStore {
    */
   Path get(List<String> names, Path scratch) throws IOException;
 
-  /** All names, with sizes in bytes; none when nothing was ever stored. */
+  /**
+   * All names, with sizes in bytes; none when nothing was ever stored. A server can leave some out
+   * without an error, so a missing name proves nothing.
+   */
   Map<String, Long> list() throws IOException;
 
   void delete(List<String> names) throws IOException;
+
+  /**
+   * Where the store keeps the versions of deleted files, tries to delete these files for good.
+   * {@link #delete} must follow in any case.
+   *
+   * @return whether it keeps versions, and has allowed that
+   */
+  default boolean erase(List<String> names) throws IOException {
+    return false;
+  }
+
+  /** Tries to delete the versions of a file that its present one has replaced. */
+  default void eraseEarlierVersions(String name) throws IOException {}
 
   /** Removes a folder and those below it, as far as they have no files. */
   void removeEmptyFolders(String folder) throws IOException;

@@ -38,7 +38,7 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
           "must have no secret in it: set "
               + (url.getScheme().equals("s3")
                   ? "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-                  : RcloneStore.PASSWORD));
+                  : Rclone.PASSWORD));
     }
     RcloneRemote remote = of(url, server, new HashMap<>(given));
     given.forEach(remote::refuseSecret);
@@ -50,7 +50,7 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
     if (UrlSecrets.isSecret(setting, value)) {
       String place =
           switch (setting) {
-            case "pass" -> RcloneStore.PASSWORD;
+            case "pass" -> Rclone.PASSWORD;
             case "secret_access_key" -> "AWS_SECRET_ACCESS_KEY";
             case "session_token" -> "AWS_SESSION_TOKEN";
             default -> variable(setting);
@@ -130,6 +130,11 @@ record RcloneRemote(String url, String backend, String path, Map<String, String>
 
   private static String decode(String text) {
     return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
+  }
+
+  /** A remote of rclone's own configuration can have any backend. */
+  boolean mayBeS3() {
+    return backend.isEmpty() || backend.equals("s3");
   }
 
   /** Where rclone reads a setting in its environment. */

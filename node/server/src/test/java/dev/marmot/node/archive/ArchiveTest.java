@@ -96,6 +96,9 @@ final class ArchiveTest {
                 ObjectStore.class.getClassLoader(),
                 new Class<?>[] {ObjectStore.class},
                 (proxy, method, arguments) -> {
+                  if (!method.getName().equals("put")) {
+                    return method.invoke(real, arguments);
+                  }
                   assertThat(Holdings.of(real.list()).snapshots()).isEmpty();
                   attempts.add(
                       StoredFile.parse((String) arguments[0])
@@ -137,7 +140,7 @@ final class ArchiveTest {
       assertThat(
               new Retrieval(archive, words -> {}).fetch("h", directory.resolve("parts.db")).path())
           .hasBinaryContent(bytes);
-      archive.delete(archive.holdings().parts(saved).subList(1, 2));
+      real.delete(List.of(archive.holdings().parts(saved).get(1).name()));
       assertThatThrownBy(
               () -> new Retrieval(archive, words -> {}).fetch("h", directory.resolve("half.db")))
           .hasMessageContaining("missing or damaged");
@@ -204,7 +207,7 @@ final class ArchiveTest {
                 "app",
                 "MARMOT_STORE_AWS_ACCESS_KEY_ID",
                 "store"));
-    RcloneStore.preferOwnVariables(variables);
+    Rclone.preferOwnVariables(variables);
     assertThat(variables).containsEntry("AWS_ACCESS_KEY_ID", "store").doesNotContainValue("app");
   }
 }
