@@ -13,10 +13,12 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
@@ -30,11 +32,27 @@ public record Archive(ObjectStore store, Packing packing) {
 
   /** What it has now. */
   public Holdings holdings() throws IOException {
+    return holdings(1);
+  }
+
+  /** The same for a restore, which would take an older history if a listing lacked the newer. */
+  Holdings holdingsListedTwice() throws IOException {
+    return holdings(2);
+  }
+
+  private Holdings holdings(int listings) throws IOException {
     try {
-      Holdings listed = Holdings.of(store.list());
+      Map<String, Long> names = new HashMap<>();
+      for (int i = 0; i < listings; i++) {
+        names.putAll(store.list());
+      }
+      Holdings listed = Holdings.of(names);
       Map<String, StoreHead> heads = new HashMap<>();
       for (String history : listed.histories()) {
         readHead(history).ifPresent(head -> heads.put(history, head));
+        if (!heads.containsKey(history) && names.containsKey(StoreHead.name(history))) {
+          throw new IOException(StoreHead.name(history) + " is listed, but not found; try again");
+        }
       }
       // A cluster may have shipped between the listing and its head.
       return (listed.with(heads).incomplete().findAny().isEmpty()
@@ -75,10 +93,15 @@ public record Archive(ObjectStore store, Packing packing) {
     }
   }
 
+  /** One bad reply must not pass for a missing or damaged head, which would be replaced. */
   private Optional<StoreHead> readHead(String history) throws IOException {
-    return read(
-        StoreHead.name(history),
-        file -> StoreHead.parse(history, Files.readString(file, StandardCharsets.ISO_8859_1)));
+    String name = StoreHead.name(history);
+    FileReader<String> text = file -> Files.readString(file, StandardCharsets.ISO_8859_1);
+    Optional<StoreHead> head = read(name, text).flatMap(StoreHead::parse);
+    return head.isPresent()
+        ? head
+        : read(name, text)
+            .map(again -> StoreHead.parse(again).orElseGet(() -> StoreHead.damaged(history)));
   }
 
   /**
@@ -141,6 +164,33 @@ public record Archive(ObjectStore store, Packing packing) {
     } finally {
       FileTrees.delete(scratch);
     }
+  }
+
+  /** Fetches files at once, and tells where each is or would be. */
+  void readEach(List<StoredFile> files, BiConsumer<StoredFile, Path> reader) throws IOException {
+    if (files.isEmpty()) {
+      return;
+    }
+    Path scratch = Files.createTempDirectory("marmot-store-");
+    try {
+      Path root = store.get(files.stream().map(StoredFile::name).toList(), scratch);
+      files.forEach(file -> reader.accept(file, root.resolve(file.name())));
+    } finally {
+      FileTrees.delete(scratch);
+    }
+  }
+
+  /** Those of some small files that it has, asked for by name. */
+  List<StoredFile> present(List<StoredFile> files) throws IOException {
+    List<StoredFile> present = new ArrayList<>();
+    readEach(
+        files,
+        (file, copy) -> {
+          if (!Files.notExists(copy)) {
+            present.add(file);
+          }
+        });
+    return present;
   }
 
   /**
@@ -216,18 +266,6 @@ public record Archive(ObjectStore store, Packing packing) {
       throw failure("write to", e);
     } finally {
       Files.deleteIfExists(scratch);
-    }
-  }
-
-  /** Deletes files. A snapshot is gone before its parts are. */
-  public void delete(List<StoredFile> files) throws IOException {
-    try {
-      store.delete(
-          files.stream().filter(file -> file.is(Sort.SNAPSHOTS)).map(StoredFile::name).toList());
-      store.delete(
-          files.stream().filter(file -> !file.is(Sort.SNAPSHOTS)).map(StoredFile::name).toList());
-    } catch (IOException e) {
-      throw failure("delete from", e);
     }
   }
 }

@@ -2,11 +2,13 @@ package dev.marmot.node.archive;
 
 import dev.marmot.sqlite.db.WalSync;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -52,16 +54,19 @@ record DirectoryStore(Path root) implements ObjectStore {
   private void list(Path directory, int depth, Map<String, Long> sizes) throws IOException {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
-        if (!Files.isDirectory(file)) {
-          sizes.put(root.relativize(file).toString(), file.toFile().length());
-        } else if (depth > 1 && !file.endsWith("lost+found")) {
-          list(file, depth - 1, sizes);
+        try {
+          BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+          if (!found.isDirectory()) {
+            sizes.put(root.relativize(file).toString(), found.size());
+          } else if (depth > 1 && !file.endsWith("lost+found")) {
+            list(file, depth - 1, sizes);
+          }
+        } catch (NoSuchFileException e) {
+          // it has just been pruned or renamed
         }
       }
-    } catch (NoSuchFileException e) {
-      if (depth == DEPTH) {
-        throw e;
-      } // otherwise it has just been pruned
+    } catch (DirectoryIteratorException e) {
+      throw new IOException(e.getMessage(), e);
     }
   }
 

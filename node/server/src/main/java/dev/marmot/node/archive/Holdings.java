@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -35,15 +36,16 @@ public record Holdings(
   /** By so much the clocks of two nodes may differ before a time counts as wrong. */
   public static final Duration CLOCK_SLACK = Duration.ofHours(1);
 
+  private static final Comparator<StoredFile> ORDER =
+      Comparator.comparing(StoredFile::history)
+          .thenComparing(StoredFile::sort)
+          .thenComparingLong(StoredFile::position)
+          .thenComparingLong(StoredFile::number)
+          .thenComparing(StoredFile::time)
+          .thenComparing(StoredFile::suffix);
+
   static Holdings of(Map<String, Long> names) {
-    Map<StoredFile, Long> sizes =
-        new TreeMap<>(
-            Comparator.comparing(StoredFile::history)
-                .thenComparing(StoredFile::sort)
-                .thenComparingLong(StoredFile::position)
-                .thenComparingLong(StoredFile::number)
-                .thenComparing(StoredFile::time)
-                .thenComparing(StoredFile::suffix));
+    Map<StoredFile, Long> sizes = new TreeMap<>(ORDER);
     Map<StoredChunk, Long> chunks = new HashMap<>();
     names.forEach(
         (name, size) -> {
@@ -56,6 +58,35 @@ public record Holdings(
 
   Holdings with(Map<String, StoreHead> read) {
     return new Holdings(sizes, chunks, read);
+  }
+
+  /** The files of one history. */
+  Holdings only(String history) {
+    Map<StoredChunk, Long> own = new HashMap<>(chunks);
+    own.keySet().removeIf(chunk -> !chunk.history().equals(history));
+    return new Holdings(sizes, Collections.unmodifiableMap(own), heads)
+        .edited(files -> files.keySet().removeIf(file -> !file.history().equals(history)));
+  }
+
+  /** As if some snapshots and their parts were gone. */
+  Holdings without(Set<StoredFile> snapshots) {
+    return edited(
+        files -> {
+          snapshots.forEach(files::remove);
+          snapshots.forEach(snapshot -> parts(snapshot).forEach(files::remove));
+        });
+  }
+
+  /** As if it had some more files. */
+  Holdings plus(List<StoredFile> more) {
+    return edited(files -> more.forEach(file -> files.putIfAbsent(file, 0L)));
+  }
+
+  private Holdings edited(Consumer<Map<StoredFile, Long>> edit) {
+    Map<StoredFile, Long> files = new TreeMap<>(ORDER);
+    files.putAll(sizes);
+    edit.accept(files);
+    return new Holdings(Collections.unmodifiableMap(files), chunks, heads);
   }
 
   /** Those with a snapshot, the oldest first. */
@@ -239,6 +270,11 @@ public record Holdings(
         .reduce((older, newer) -> newer)
         .filter(snapshot.time()::isBefore)
         .orElse(snapshot.time());
+  }
+
+  /** The last position whose changes were stored, even if they are not listed. */
+  long end(String history) {
+    return Math.max(shipped(history), head(history).position());
   }
 
   /** The last position whose changes are stored; -1 when there is none. */

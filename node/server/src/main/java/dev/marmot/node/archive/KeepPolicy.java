@@ -52,9 +52,14 @@ public record KeepPolicy(int days, int weeks, int months) {
     return new KeepPolicy(counts[0], counts[1], counts[2]);
   }
 
-  /** The files that may go. */
+  /** The first moment that can be restored. */
+  Instant window(Instant now) {
+    return now.minus(Duration.ofDays(days));
+  }
+
+  /** The files that may go, if the holdings are complete and all snapshots are whole. */
   public List<StoredFile> surplus(Holdings holdings, Instant now) {
-    Instant window = now.minus(Duration.ofDays(days));
+    Instant window = window(now);
     Map<String, StoredFile> bases =
         new HashMap<>(); // from which the window's first moment is reached
     Set<StoredFile> kept = new HashSet<>();

@@ -71,7 +71,7 @@ public final class Retrieval {
 
   /** Looks into the store; progress is told in words. */
   public Retrieval(Archive archive, Consumer<String> progress) throws IOException {
-    this(archive, archive.holdings(), progress);
+    this(archive, archive.holdingsListedTwice(), progress);
   }
 
   Retrieval(Archive archive, Holdings holdings, Consumer<String> progress) {
@@ -276,8 +276,7 @@ public final class Retrieval {
           }
         });
     boolean more =
-        holdings.shipped(snapshot.history()) > position
-            || holdings.head(snapshot.history()).position() > position
+        holdings.end(snapshot.history()) > position
             || holdings
                 .newest(
                     later ->

@@ -29,7 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores one snapshot. Its description comes last: with that it exists. Confined to one thread;
+ * Stores one snapshot. Its description comes last: with that it exists. It shares chunks only with
+ * the snapshot that is the newest at that moment, on which pruning relies. Confined to one thread;
  * used once.
  */
 final class SnapshotUpload {
@@ -55,6 +56,9 @@ final class SnapshotUpload {
   private long bytes;
   private boolean begun;
 
+  /** Whether a pruning may delete shared chunks although the description is written. */
+  private boolean orphaned;
+
   private interface Transfer {
     void run() throws IOException;
   }
@@ -75,36 +79,113 @@ final class SnapshotUpload {
    * @param shares whether it may use the chunks of the last snapshot
    */
   StoredFile run(TablePatterns excluded, boolean shares) throws IOException {
-    boolean directory = BackupFile.isBackup(snapshot);
-    boolean chunked = directory || Files.size(snapshot) > Archive.PART_BYTES;
+    Optional<StoredFile> saved;
     emptyScratch(); // a process may have been killed during its upload
     try {
-      Optional<StoredFile> parent = Optional.empty();
-      if (chunked) {
-        parent = shares ? findParent() : Optional.empty();
-        putChunks(directory);
-      } else {
-        putWhole();
-      }
-      StoredFile saved =
-          new StoredFile(history, Sort.SNAPSHOTS, position, chunked ? 0 : 1, now, ".json");
-      Path json =
-          Files.writeString(
-              PrivateFiles.create(scratch.resolve("json")),
-              new StoredSnapshot(
-                      bytes, checksum.getValue(), excluded, directory, true, chunks, stored)
-                  .json());
-      patiently(() -> archive.store().put(saved.name(), json));
-      // A pruning deletes descriptions before it looks which chunks are needed, so one sees the
-      // other.
-      if (parent.isPresent() && archive.description(parent.get()).isEmpty()) {
-        archive.store().delete(List.of(saved.name()));
-        throw new IOException(
-            "the snapshot with which this one shares content was pruned meanwhile; try again");
-      }
-      return saved;
+      saved = store(excluded, shares);
     } finally {
       FileTrees.delete(scratch);
+    }
+    if (saved.isPresent() && !orphaned) {
+      return saved.get();
+    }
+    log.atInfo().log("uploading all content: the snapshot that shared it is no longer the newest");
+    StoredFile again =
+        new SnapshotUpload(archive, snapshot, position, history, progress).run(excluded, false);
+    if (saved.isPresent()) {
+      // Not earlier: a pruning may have deleted all other snapshots in favour of this one.
+      archive.store().delete(List.of(saved.get().name()));
+    }
+    return again;
+  }
+
+  /** Returns the description, unless it has given up before writing it. */
+  private Optional<StoredFile> store(TablePatterns excluded, boolean shares) throws IOException {
+    boolean directory = BackupFile.isBackup(snapshot);
+    boolean chunked = directory || Files.size(snapshot) > Archive.PART_BYTES;
+    Optional<StoredFile> parent = chunked && shares ? findParent() : Optional.empty();
+    if (chunked) {
+      putChunks(directory);
+    } else {
+      putWhole();
+    }
+    StoredFile saved =
+        new StoredFile(history, Sort.SNAPSHOTS, position, chunked ? 0 : 1, now, ".json");
+    Map<String, Long> names = new HashMap<>();
+    patiently(() -> names.putAll(archive.store().list()));
+    Holdings listed = Holdings.of(names).only(history);
+    if (parent.isPresent() && !parent.equals(listed.newest(it -> true))) {
+      return Optional.empty();
+    }
+    StoredSnapshot description =
+        new StoredSnapshot(
+            bytes,
+            checksum.getValue(),
+            excluded,
+            directory,
+            true,
+            chunks,
+            stored,
+            Optional.of(earlier(listed)));
+    checkStored(description, names);
+    Path json = Files.writeString(PrivateFiles.create(scratch.resolve("json")), description.json());
+    patiently(
+        () -> {
+          archive.store().put(saved.name(), json);
+          if (archive.description(saved).isEmpty()) {
+            throw new IOException(saved.name() + " is not found after its upload");
+          }
+        });
+    if (parent.isPresent()) {
+      // A pruning deletes descriptions before it lists the store again, so one sees the other.
+      patiently(() -> orphaned = !isNewestBeside(parent.get(), saved));
+    }
+    return Optional.of(saved);
+  }
+
+  private boolean isNewestBeside(StoredFile parent, StoredFile saved) throws IOException {
+    return Holdings.of(archive.store().list())
+            .newest(it -> it.history().equals(history) && !it.equals(saved))
+            .equals(Optional.of(parent))
+        && !archive.present(List.of(parent)).isEmpty();
+  }
+
+  /** The chunked snapshots of the history, with those that only the newest description knows. */
+  private List<String> earlier(Holdings listed) throws IOException {
+    List<StoredFile> known = new ArrayList<>(listed.snapshots());
+    List<StoredFile> unlisted = new ArrayList<>();
+    if (!known.isEmpty() && !listed.chunks().isEmpty()) {
+      try {
+        archive
+            .existingDescription(known.get(known.size() - 1), "read")
+            .earlier(history)
+            .ifPresent(unlisted::addAll);
+      } catch (IOException e) {
+        log.atWarn()
+            .addKeyValue("reason", e.getMessage())
+            .log("taking the earlier snapshots from the listing: the last one cannot be read");
+      }
+    }
+    unlisted.removeAll(known);
+    patiently(() -> known.addAll(archive.present(unlisted)));
+    return known.stream()
+        .filter(StoredFile::isChunked)
+        .map(it -> StoredSnapshot.belowHistory(it.name()))
+        .toList();
+  }
+
+  /** A store can acknowledge a file and lose it. What the listing does not confirm is read back. */
+  private void checkStored(StoredSnapshot description, Map<String, Long> names) throws IOException {
+    Map<String, Long> doubtful = new HashMap<>();
+    stored.forEach((name, packed) -> doubtful.put(history + "/" + name, packed.bytes()));
+    doubtful.entrySet().removeIf(it -> it.getValue().equals(names.get(it.getKey())));
+    Optional<String> lost =
+        new StoreCheck(archive, scratch)
+            .faults(doubtful, description).keySet().stream().findFirst();
+    if (lost.isPresent()) {
+      throw new IOException(
+          "%s is missing or damaged after its upload; check the store's disk and its expiry rules"
+              .formatted(lost.get()));
     }
   }
 

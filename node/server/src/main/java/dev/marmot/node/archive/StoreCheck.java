@@ -84,8 +84,7 @@ public record StoreCheck(Archive archive, Path beside) {
         .forEach(it -> needed.put(it.name(), holdings.sizes().getOrDefault(it, 0L)));
     if (holdings.parts(snapshot).size() < snapshot.number()) {
       throw new DamagedFileException(snapshot.name(), "lacks a part");
-    } else if (holdings.reach(snapshot)
-        < Math.max(holdings.shipped(history), holdings.head(history).position())) {
+    } else if (holdings.reach(snapshot) < holdings.end(history)) {
       throw new DamagedFileException(
           history, "lacks the changes after position " + holdings.reach(snapshot));
     }
@@ -112,7 +111,7 @@ public record StoreCheck(Archive archive, Path beside) {
     long grouped = 0;
     for (Map.Entry<String, Long> file : files) {
       long size = file.getValue();
-      if (size == 0 || known.packed(file.getKey()).filter(it -> it.bytes() != size).isPresent()) {
+      if (!known.fits(file.getKey(), size)) {
         faults.put(file.getKey(), "is missing or truncated");
       } else if (read < BUDGET_BYTES) {
         group.add(file.getKey());

@@ -5,6 +5,7 @@ import io.vertx.core.json.JsonObject;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,20 +45,26 @@ public record StoreHead(Instant since, Instant time, long position, String conti
         .encodePrettily();
   }
 
-  /** A damaged one must not stop the backups. It continues nothing, and nothing supersedes it. */
-  static StoreHead parse(String history, String text) {
+  /** Empty if the text is damaged. */
+  static Optional<StoreHead> parse(String text) {
     try {
       JsonObject json = new JsonObject(text);
-      return new StoreHead(
-          Instant.parse(json.getString("since", "")),
-          Instant.parse(json.getString("time", "")),
-          json.getLong("position", -1L),
-          json.getString("continues", ""));
+      return Optional.of(
+          new StoreHead(
+              Instant.parse(json.getString("since", "")),
+              Instant.parse(json.getString("time", "")),
+              json.getLong("position", -1L),
+              json.getString("continues", "")));
     } catch (DecodeException | ClassCastException | DateTimeException e) {
-      log.atWarn()
-          .addKeyValue("file", name(history))
-          .log("a file of the snapshot store is damaged, so missing changes may go unnoticed");
-      return new StoreHead(Instant.EPOCH, Instant.now(), -1, "");
+      return Optional.empty();
     }
+  }
+
+  /** A damaged one must not stop the backups. It continues nothing, and nothing supersedes it. */
+  static StoreHead damaged(String history) {
+    log.atWarn()
+        .addKeyValue("file", name(history))
+        .log("a file of the snapshot store is damaged, so missing changes may go unnoticed");
+    return new StoreHead(Instant.EPOCH, Instant.now(), -1, "");
   }
 }

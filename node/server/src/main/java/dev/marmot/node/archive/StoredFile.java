@@ -80,6 +80,18 @@ public record StoredFile(
     return sort == wanted && !suffix.endsWith(ObjectStore.UNFINISHED);
   }
 
+  /** Of a description: whether its snapshot has chunks in place of parts. */
+  boolean isChunked() {
+    return number == 0;
+  }
+
+  /** The folder in which the dated files of its kind lie on some day. */
+  String dayFolder(Instant day) {
+    return new StoredFile(history, sort, position, number, day, suffix, true)
+        .name()
+        .replaceFirst("(/[^/]+){2}$", "");
+  }
+
   boolean isPartOf(StoredFile snapshot) {
     return is(Sort.PARTS)
         && history.equals(snapshot.history)

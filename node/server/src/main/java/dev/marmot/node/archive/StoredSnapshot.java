@@ -24,6 +24,8 @@ import java.util.zip.CRC32C;
  * @param chunks in place of parts; for a directory they hold a {@code BackupSequence}
  * @param packed its parts or chunks, by their names below the history; earlier releases have
  *     recorded none
+ * @param earlier the chunked snapshots that existed when it was written, by their names below the
+ *     history; earlier releases have not recorded that
  */
 record StoredSnapshot(
     long bytes,
@@ -32,7 +34,8 @@ record StoredSnapshot(
     boolean directory,
     boolean current,
     List<StoredChunk> chunks,
-    Map<String, Packed> packed) {
+    Map<String, Packed> packed,
+    Optional<List<String>> earlier) {
   /** Of all other fields; earlier releases have written none. */
   private static final String OWN_CHECKSUM = "self";
 
@@ -47,6 +50,18 @@ record StoredSnapshot(
   /** By its name in the store. */
   Optional<Packed> packed(String name) {
     return Optional.ofNullable(packed.get(belowHistory(name)));
+  }
+
+  /** Whether one of its files can have this size in a listing; 0 stands for a missing file. */
+  boolean fits(String name, long size) {
+    return size != 0 && packed(name).filter(it -> it.bytes() != size).isEmpty();
+  }
+
+  /** {@link #earlier()} as files of its history. */
+  Optional<List<StoredFile>> earlier(String history) {
+    return earlier.map(
+        names ->
+            names.stream().flatMap(it -> StoredFile.parse(history + "/" + it).stream()).toList());
   }
 
   static String belowHistory(String name) {
@@ -65,6 +80,7 @@ record StoredSnapshot(
             .put("directory", directory)
             .put("chunks", new JsonArray(chunks.stream().map(StoredChunk::file).toList()))
             .put("packed", files);
+    earlier.ifPresent(names -> json.put("earlier", new JsonArray(names)));
     return json.put(OWN_CHECKSUM, checksum(json)).encodePrettily();
   }
 
@@ -102,7 +118,8 @@ record StoredSnapshot(
           texts(json, "chunks").stream()
               .map(name -> StoredChunk.parse(history, name).orElseThrow(DecodeException::new))
               .toList(),
-          packedFiles(json.getJsonObject("packed", new JsonObject())));
+          packedFiles(json.getJsonObject("packed", new JsonObject())),
+          Optional.of(texts(json, "earlier")).filter(names -> json.containsKey("earlier")));
     } catch (DecodeException | ClassCastException | NumberFormatException e) {
       throw new IOException("it is damaged", e);
     }

@@ -104,7 +104,7 @@ final class RetrievalTest {
   }
 
   /** Waits until the store has everything that was committed, and returns that position. */
-  private static long stored(RunningNode node) {
+  static long stored(RunningNode node) {
     var unused =
         node.control().answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
     long position =

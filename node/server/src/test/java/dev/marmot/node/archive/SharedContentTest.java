@@ -11,8 +11,11 @@ import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.schema.TablePatterns;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -206,19 +210,166 @@ final class SharedContentTest {
         .containsOnlyKeys(archive().description(kept).orElseThrow().chunks());
   }
 
+  /** With a rival, another node stores a newer snapshot first, which lacks some shared chunks. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void pruningBeforeEachRequestOfAnUpload_leavesAWholeSnapshot(boolean rival) throws IOException {
+    for (int request = 0; ; request++) {
+      FileTrees.delete(directory.resolve("store"));
+      save(archive(), "first", 1);
+      AtomicInteger ahead = new AtomicInteger(request);
+      Archive slow =
+          intercepting(
+              ".*",
+              argument -> {
+                if (ahead.getAndDecrement() == 0) {
+                  if (rival) {
+                    save(archive(), "second", 3);
+                  }
+                  prune(archive(), NEWEST_ONLY, Instant.now());
+                }
+              });
+      save(slow, "first", 2);
+      if (ahead.get() >= 0) {
+        assertThat(request).isGreaterThan(5);
+        return;
+      }
+      assertThat(archive().holdings().snapshots())
+          .map(StoredFile::position)
+          .contains(rival ? 3L : 2L);
+      for (StoredFile snapshot : archive().holdings().snapshots()) {
+        assertThat(
+                Files.mismatch(
+                    restored(archive(), snapshot.position()).resolve("photo0"),
+                    shared.resolve("data/photo0")))
+            .isEqualTo(-1);
+      }
+    }
+  }
+
   @Test
-  void uploadWhoseContentIsPrunedMeanwhile_isWithdrawn() throws IOException {
+  void uploadThatAnotherOvertakes_survivesAPruningThatDoesNotSeeIt() throws IOException {
     save(archive(), "first", 1);
+    AtomicInteger puts = new AtomicInteger();
     Archive slow =
         intercepting(
             "put",
             name -> {
-              save(archive(), "second", 3);
-              new Pruning(archive(), NEWEST_ONLY, history -> true)
-                  .run(archive().holdings(), Instant.now());
+              if (puts.getAndIncrement() == 0) {
+                save(archive(), "second", 2);
+              }
             });
-    assertThatThrownBy(() -> save(slow, "first", 2)).hasMessageContaining("pruned meanwhile");
+    StoredFile hidden = save(slow, "first", 3);
+    prune(hiding(hidden), NEWEST_ONLY, Instant.now().plus(Duration.ofDays(3)));
+    assertThat(archive().holdings().snapshots()).map(StoredFile::position).containsExactly(2L, 3L);
+    assertThat(restored(archive(), 3).resolve("photo8")).hasBinaryContent(photo(8));
+  }
+
+  @Test
+  void snapshotThatNoListingShowsAnyMore_staysKnownToLaterOnes() throws IOException {
+    StoredFile hidden = save(archive(), "first", 1);
+    save(archive(), "first", 2);
+    save(hiding(hidden), "second", 3);
+    assertThatThrownBy(() -> prune(hiding(hidden), NEWEST_ONLY, Instant.now()))
+        .hasMessageContaining("its listing lacks " + hidden.name());
+  }
+
+  @Test
+  void snapshotThatLacksAChunk_replacesNoOlderOne() throws IOException {
+    save(archive(), "first", 1);
+    StoredFile newest = save(archive(), "second", 2);
+    archive().store().delete(List.of(ownChunk(newest)));
+    prune(archive(), NEWEST_ONLY, Instant.now());
+    assertThat(restored(archive(), 1).resolve("photo8")).hasBinaryContent(photo(8));
+
+    save(archive(), "second", 3);
+    prune(archive(), NEWEST_ONLY, Instant.now());
     assertThat(archive().holdings().snapshots()).map(StoredFile::position).containsExactly(3L);
+  }
+
+  @Test
+  void changedDescription_keepsAllChunks_andFailsThePruning() throws IOException {
+    save(archive(), "first", 1);
+    StoredFile newest = save(archive(), "second", 2);
+    Path file = directory.resolve("store").resolve(newest.name());
+    Files.writeString(file, Files.readString(file).replaceFirst("_\\d+\\.zst", "_1.zst"));
+    Map<StoredChunk, Long> chunks = archive().holdings().chunks();
+    assertThatThrownBy(() -> prune(archive(), NEWEST_ONLY, Instant.now()))
+        .hasMessageContaining(newest.name() + " cannot be used: it is damaged");
+    assertThat(archive().holdings().chunks()).isEqualTo(chunks);
+  }
+
+  @Test
+  void chunkThatIsAcknowledgedAndLost_failsTheUpload() throws IOException {
+    StoredFile first = save(archive(), "first", 1);
+    Archive losing =
+        intercepting(
+            "list",
+            none ->
+                archive()
+                    .store()
+                    .delete(
+                        archive().holdings().chunks().keySet().stream()
+                            .filter(chunk -> chunk.time().isAfter(first.time()))
+                            .map(StoredChunk::name)
+                            .toList()));
+    assertThatThrownBy(() -> save(losing, "second", 2)).hasMessageContaining("after its upload");
+    assertThat(archive().holdings().snapshots()).containsExactly(first);
+  }
+
+  @Test
+  void chunkOfAFailedUpload_goesOnceASnapshotIsTwoDaysYounger() throws IOException {
+    String old = abandonChunk(Duration.ofDays(3));
+    String young = abandonChunk(Duration.ofDays(1));
+    save(archive(), "first", 1);
+    prune(archive(), NEWEST_ONLY, Instant.now().plus(Duration.ofDays(9)));
+    assertThat(archive().store().list()).containsKey(young).doesNotContainKey(old);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void descriptionsOfAnEarlierRelease_releaseChunksOnlyIfTheyExplainAll(boolean hides)
+      throws IOException {
+    StoredFile oldest = save(archive(), "second", 1);
+    save(archive(), "first", 2);
+    save(archive(), "first", 3);
+    for (StoredFile snapshot : archive().holdings().snapshots()) {
+      Path file = directory.resolve("store").resolve(snapshot.name());
+      JsonObject json = new JsonObject(Files.readString(file));
+      json.fieldNames().removeAll(Set.of("earlier", "self"));
+      Files.writeString(file, json.encode());
+    }
+    String chunk = ownChunk(oldest);
+    prune(hides ? hiding(oldest) : archive(), NEWEST_ONLY, Instant.now().plus(Duration.ofDays(3)));
+    assertThat(archive().store().list().containsKey(chunk)).isEqualTo(hides);
+    assertThat(restored(archive(), hides ? 1 : 3).resolve("photo0")).hasBinaryContent(photo(0));
+  }
+
+  private String abandonChunk(Duration age) throws IOException {
+    String name =
+        "h/chunks/00/%s_%d.zst".formatted("0".repeat(30), Instant.now().minus(age).toEpochMilli());
+    archive().store().put(name, Files.writeString(directory.resolve("chunk"), "content"));
+    return name;
+  }
+
+  /** The first chunk of a directory holds its position. */
+  private String ownChunk(StoredFile snapshot) throws IOException {
+    return archive().description(snapshot).orElseThrow().chunks().get(0).name();
+  }
+
+  private static void prune(Archive archive, KeepPolicy policy, Instant now) throws IOException {
+    new Pruning(archive, policy, history -> true).run(archive.holdings(), now);
+  }
+
+  private Archive hiding(StoredFile snapshot) {
+    return proxied(
+        (proxy, method, arguments) -> {
+          Object reply = method.invoke(archive().store(), arguments);
+          if (reply instanceof Map<?, ?> listing) {
+            listing.remove(snapshot.name());
+          }
+          return reply;
+        });
   }
 
   @Test
@@ -242,17 +393,20 @@ final class SharedContentTest {
   }
 
   private Archive intercepting(String name, Hook hook) {
+    return proxied(
+        (proxy, method, arguments) -> {
+          if (method.getName().matches(name)) {
+            hook.before(arguments == null ? List.of() : arguments[0]);
+          }
+          return method.invoke(archive().store(), arguments);
+        });
+  }
+
+  private static Archive proxied(InvocationHandler store) {
     return new Archive(
         (ObjectStore)
             Proxy.newProxyInstance(
-                ObjectStore.class.getClassLoader(),
-                new Class<?>[] {ObjectStore.class},
-                (proxy, method, arguments) -> {
-                  if (method.getName().equals(name)) {
-                    hook.before(arguments[0]);
-                  }
-                  return method.invoke(archive().store(), arguments);
-                }),
+                ObjectStore.class.getClassLoader(), new Class<?>[] {ObjectStore.class}, store),
         packing);
   }
 

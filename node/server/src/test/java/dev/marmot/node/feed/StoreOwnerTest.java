@@ -37,7 +37,9 @@ final class StoreOwnerTest {
       name =
           new StoredFile(book.history(), StoredFile.Sort.SNAPSHOTS, day, 1, time, ".json", false)
               .name();
-      archive.store().put(name, Files.writeString(directory.resolve("empty"), "{}"));
+      Path content = Files.writeString(directory.resolve("content"), "{\"format\":3}");
+      archive.store().put(name, content);
+      archive.store().put(name.replace("snapshots", "parts").replace("json", "zst"), content);
     }
     new StoreOwner(
             new StoreConfig(
