@@ -40,6 +40,14 @@ def conda_program(pin: str, program: str) -> str:
     return os.path.join(folder, program)
 
 
+def go_program(pin: str, program: str) -> str:
+    """The path of the program of a Go module, which is kept for the next run."""
+    folder = os.path.join(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{program}-{pin.rpartition('@')[2]}")
+    if not os.path.exists(os.path.join(folder, program)):
+        output("go", "install", pin, env=dict(os.environ, GOBIN=folder))
+    return os.path.join(folder, program)
+
+
 class Service(Program):
     """A context in which a program runs; it may be killed and started again."""
 

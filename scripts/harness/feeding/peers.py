@@ -16,10 +16,10 @@ from ..tools import Service, output
 Handler = http.server.BaseHTTPRequestHandler
 
 
-def nats_server(home: str, port: int, *options: str) -> Service:
+def nats_server(home: str, port: int, *options: str, program: str = "nats-server") -> Service:
     """With JetStream."""
-    return Service(home, "nats-server", ["nats-server", "-js", "-a", "127.0.0.1", "-p", str(port), "-sd", home,
-                                         *options], port)
+    return Service(home, "nats-server", [program, "-js", "-a", "127.0.0.1", "-p", str(port), "-sd", home, *options],
+                   port)
 
 
 def certificates(home: str, *hosts: str) -> None:

@@ -92,10 +92,7 @@ final class Delivery {
     }
   }
 
-  /**
-   * Returns how many the sink has taken: all or none. A long snapshot does not begin anew for one
-   * failure.
-   */
+  /** Returns how many the sink has taken. A long snapshot does not begin anew for one failure. */
   private int offer(List<ChangeEvent> events) throws IOException, InterruptedException {
     try {
       sink.write(events);
@@ -105,15 +102,20 @@ final class Delivery {
     } catch (IOException | RuntimeException e) {
       sink.close();
       sink = spec.create(context);
+      int delivered = 0;
       if (e instanceof DeliveryException refusal) {
+        delivered = refusal.delivered();
         limit.refused(events, refusal.blame());
         duty.retryAfter(refusal.retryAfter());
         if (refusal.blame() == DeliveryException.Blame.SIZE && events.size() > 1) {
           return 0; // no failure: its first half follows at once
         }
       }
+      if (delivered > 0) {
+        duty.progressed();
+      }
       duty.failed(e);
-      return 0;
+      return delivered;
     }
   }
 }

@@ -117,6 +117,11 @@ final class Duty implements AutoCloseable {
     backoff.reset();
   }
 
+  /** An attempt has done part of the work, so the next follows soon. On the duty's thread. */
+  void progressed() {
+    backoff.reset();
+  }
+
   /** Why the last attempt failed; empty when it did not. */
   String error() {
     return error;

@@ -9,6 +9,7 @@ public final class DeliveryException extends IOException {
 
   private final Blame blame;
   private final Duration retryAfter;
+  private final int delivered;
 
   /** Whether the size of the batch caused the failure. */
   public enum Blame {
@@ -22,12 +23,26 @@ public final class DeliveryException extends IOException {
     super(message);
     this.blame = blame;
     this.retryAfter = retryAfter;
+    this.delivered = 0;
   }
 
   DeliveryException(String message, Blame blame, Throwable cause) {
     super(message, cause);
     this.blame = blame;
     this.retryAfter = Duration.ZERO;
+    this.delivered = 0;
+  }
+
+  DeliveryException(String message, int delivered, Throwable cause) {
+    super(message, cause);
+    this.blame = Blame.NOT_SIZE;
+    this.retryAfter = Duration.ZERO;
+    this.delivered = delivered;
+  }
+
+  /** How many events at the start of the batch have arrived, and are not offered again. */
+  public int delivered() {
+    return delivered;
   }
 
   public Blame blame() {

@@ -16,8 +16,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,7 +48,13 @@ final class FileSink implements ChangeSink {
   private long bytes;
   private boolean inTransaction;
 
-  private record Newest(Path path, FileChannel channel, OutputStream out, long sinceNanos) {}
+  private record Newest(
+      Path path, @Nullable Object fileKey, FileChannel channel, OutputStream out, long sinceNanos) {
+    /** Writes to a deleted file succeed, and reach no reader. */
+    boolean isInPlace() throws IOException {
+      return Files.exists(path) && Objects.equals(fileKey, fileKeyOf(path));
+    }
+  }
 
   private FileSink(SinkSpec spec) {
     if (spec.url().isOpaque() || spec.url().getAuthority() != null) {
@@ -63,6 +71,9 @@ final class FileSink implements ChangeSink {
 
   @Override
   public void write(List<ChangeEvent> events) throws IOException {
+    if (newest != null && !newest.isInPlace()) {
+      close();
+    }
     rotateIfDue();
     for (ChangeEvent event : events) {
       if (newest == null) {
@@ -75,11 +86,23 @@ final class FileSink implements ChangeSink {
       rotateIfDue();
     }
     if (newest != null && !events.isEmpty()) {
-      newest.out().flush();
-      if (syncs) {
-        newest.channel().force(false);
-      }
+      flush(newest);
     }
+  }
+
+  private void flush(Newest file) throws IOException {
+    file.out().flush();
+    if (syncs) {
+      file.channel().force(false);
+    }
+    if (!file.isInPlace()) {
+      throw new IOException(
+          file.path() + " was removed during a write; its last events go to a new file");
+    }
+  }
+
+  private static @Nullable Object fileKeyOf(Path file) throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
   private void rotateIfDue() throws IOException {
@@ -88,7 +111,7 @@ final class FileSink implements ChangeSink {
         && !inTransaction
         && (bytes >= mostBytes
             || Duration.ofNanos(System.nanoTime() - file.sinceNanos()).compareTo(mostAge) >= 0)) {
-      file.out().flush();
+      flush(file);
       close();
       complete(file.path());
     }
@@ -117,11 +140,13 @@ final class FileSink implements ChangeSink {
     Path path = file(Math.max(last + 1, System.currentTimeMillis()));
     PrivateFiles.shareAsItsDirectory(PrivateFiles.create(path));
     WalSync.force(directory);
-    FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE);
+    FileChannel channel =
+        FileChannel.open(path, StandardOpenOption.APPEND); // a reader may empty it
     var unused = channel.lock();
     bytes = 0;
     return new Newest(
         path,
+        fileKeyOf(path),
         channel,
         new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES),
         System.nanoTime());

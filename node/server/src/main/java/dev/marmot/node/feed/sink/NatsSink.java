@@ -5,23 +5,16 @@ import dev.marmot.raft.Failures;
 import io.nats.client.AuthenticationException;
 import io.nats.client.Connection;
 import io.nats.client.ErrorListener;
-import io.nats.client.JetStream;
 import io.nats.client.JetStreamApiException;
 import io.nats.client.JetStreamManagement;
 import io.nats.client.Nats;
 import io.nats.client.Options;
-import io.nats.client.api.PublishAck;
 import io.nats.client.api.StreamConfiguration;
-import io.nats.client.impl.Headers;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
@@ -29,13 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Publishes each event as a message of a JetStream stream. Confined to one thread.
- *
- * <p>Many messages are on their way at once. Each names the one before, so that the server stores
- * none behind one that it refused. That holds only once a message was new to it: until then they go
- * one by one.
- */
+/** Publishes each event as a message of a JetStream stream. Confined to one thread. */
 final class NatsSink implements ChangeSink {
   static final BuiltIn KIND =
       new BuiltIn(
@@ -44,7 +31,6 @@ final class NatsSink implements ChangeSink {
           NatsSink::new);
 
   private static final Logger log = LoggerFactory.getLogger(NatsSink.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String TOKEN = "([\\w-]+|\\{(cluster|table|shard)})";
 
   private final SinkSpec spec;
@@ -57,9 +43,8 @@ final class NatsSink implements ChangeSink {
   /** In order of preference; the stream decides among them. */
   private final List<NatsSubjects> choices;
 
-  private NatsSubjects subjects;
   private @Nullable Connection connection;
-  private boolean atEnd;
+  private @Nullable NatsPublisher publisher;
 
   private NatsSink(SinkSpec spec, SinkContext context) {
     if (spec.url().getAuthority() == null) {
@@ -82,7 +67,6 @@ final class NatsSink implements ChangeSink {
         templates(spec)
             .map(template -> new NatsSubjects(template.replace("{cluster}", cluster), shards))
             .toList();
-    this.subjects = choices.get(0);
   }
 
   private static boolean usesTls(SinkSpec spec) {
@@ -106,28 +90,16 @@ final class NatsSink implements ChangeSink {
     if (events.isEmpty()) {
       return;
     }
-    try {
-      if (connection == null) {
-        connection = connect();
-        subjects = openStream(connection.jetStreamManagement());
+    if (publisher == null) {
+      connection = connect();
+      try {
+        NatsSubjects subjects = openStream(connection.jetStreamManagement());
+        publisher = new NatsPublisher(connection, stream, subjects, context);
+      } catch (JetStreamApiException e) {
+        throw new IOException("cannot open the stream %s: %s".formatted(stream, e.getMessage()), e);
       }
-      for (ChangeEvent event : events) {
-        if (event.json().size() > connection.getMaxPayload()) {
-          throw new IOException(Oversized.advice(event, "the server's max_payload"));
-        }
-      }
-      publish(connection.jetStream(), events);
-    } catch (JetStreamApiException | ExecutionException e) {
-      String reason = Failures.reason(e);
-      throw new IOException(
-          reason.contains("No Responders")
-              ? "%s; check that the stream %s is up and takes the subjects %s"
-                  .formatted(reason, stream, subjects.wildcard())
-              : reason,
-          e);
-    } catch (TimeoutException | CancellationException e) {
-      throw new IOException("the server does not confirm what is published", e);
     }
+    publisher.publish(events);
   }
 
   private Connection connect() throws IOException, InterruptedException {
@@ -151,7 +123,7 @@ final class NatsSink implements ChangeSink {
             .noReconnect() // the library would go on behind what was lost with the connection
             .ignoreDiscoveredServers() // a server names them before it has shown a certificate
             .connectionName("marmot-" + spec.name())
-            .connectionTimeout(TIMEOUT);
+            .connectionTimeout(NatsPublisher.TIMEOUT);
     if (usesTls(spec)) {
       // In the default mode, the handshake sees an address in place of the host name.
       options
@@ -214,30 +186,6 @@ final class NatsSink implements ChangeSink {
                 .formatted(stream, wanted)
             : "the subjects %s overlap with those of the stream %s; add the sink again with another subject, or with that stream"
                 .formatted(wanted, String.join(" and ", others)));
-  }
-
-  private void publish(JetStream to, List<ChangeEvent> events)
-      throws ExecutionException, InterruptedException, TimeoutException {
-    List<CompletableFuture<PublishAck>> answers = new ArrayList<>();
-    String before = "";
-    for (ChangeEvent event : events) {
-      String id = context.series() + event.id();
-      Headers headers = new Headers().put("Nats-Msg-Id", id);
-      if (!answers.isEmpty()) {
-        headers.put("Nats-Expected-Last-Msg-Id", before);
-      }
-      CompletableFuture<PublishAck> answer =
-          to.publishAsync(subjects.of(event), headers, event.json().toByteArray());
-      if (atEnd) {
-        answers.add(answer);
-      } else {
-        atEnd = !answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).isDuplicate();
-      }
-      before = id;
-    }
-    for (CompletableFuture<PublishAck> answer : answers) {
-      answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.marmot.node.feed.sink;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.Optional;
 
 /**
@@ -11,6 +12,15 @@ import java.util.Optional;
  * @param secret {@code MARMOT_SINK_<NAME>_SECRET} in the node's environment
  */
 public record SinkContext(String cluster, String series, Optional<String> secret) {
+  /**
+   * The key by which a receiver drops a repeated message. It includes a hash of the content, since
+   * series and event ids recur with other rows: in servers that are restored or cloned from disk
+   * images, and after a filter in a node's options has changed.
+   */
+  String key(String eventIds, byte[] content) {
+    return series + eventIds + "/" + Long.toHexString(Hashing.xxh3_64().hashBytesToLong(content));
+  }
+
   @Override
   public String toString() {
     return series;

@@ -160,7 +160,7 @@ final class WebhookSink implements ChangeSink {
     }
     array.write(']');
     byte[] body = array.toByteArray();
-    String id = context.series() + events.get(0).id() + "-" + events.get(events.size() - 1).id();
+    String id = context.key(events.get(0).id() + "-" + events.get(events.size() - 1).id(), body);
     String now = Long.toString(Instant.now().getEpochSecond());
     HttpRequest.Builder request =
         HttpRequest.newBuilder(target())
