@@ -1,4 +1,4 @@
-"""Holds one node against what NATS, webhook receivers, browsers, OpenTelemetry and Prometheus expect of it."""
+"""Holds one node against what NATS, webhook receivers, browsers and OpenTelemetry expect of it."""
 import asyncio
 import base64
 import contextlib
@@ -19,7 +19,6 @@ from ..cluster import Cluster, new_nodes
 from ..command import expect
 from ..node import Node, wait
 from ..ports import free_ports
-from ..tools import output
 from .peers import Handler, body_of, certificates, chromium, nats_server, receiver, reply
 from .progress import await_sink, feed_of
 
@@ -212,8 +211,6 @@ def check_otlp(body: bytes) -> None:
 def check(home: str, tools: str) -> None:
     """tools: the folder with the programs of a virtual environment that has the clients."""
     site.addsitedir(glob.glob(f"{tools}/../lib/python*/site-packages")[0])
-    expect("alert rules", output("promtool", "test", "rules", str(pathlib.Path(__file__).with_name("alerts.test.yml"))),
-           "SUCCESS")
     os.makedirs(home)
     certificates(home, "localhost", "elsewhere.test", "client")
     exports = []

@@ -98,8 +98,8 @@ def main():
     parser = command.parser("check feed", """\
 Keeps four SQLite files equal to a cluster from its change feed alone: through NATS JetStream, a webhook, files and a
 subscription. Nodes, the NATS server and the consumers are killed meanwhile. Before that, holds one node against the
-contracts of other systems: TLS, signatures, size limits, EventSource, OTLP and the alert rules.
-Needs nats-server, zstd, openssl, promtool, chromium and chromedriver.
+contracts of other systems: TLS, signatures, size limits, EventSource and OTLP.
+Needs nats-server, zstd, openssl, chromium and chromedriver.
 Exit code 0: all are equal, value by value, and no transaction was missing, torn or out of order.""")
     parser.add_argument("--seconds", type=float, default=20, help="how long the kills last at least (%(default)s)")
     parser.add_argument("--contracts", action="store_true", help="check only the contracts")

@@ -253,7 +253,7 @@ final class Assembly {
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
     node.replica().awaitLeftOutRows(leftOut::compareRebuilds);
-    RegularVerify verify = verify(node, opened.readings());
+    RegularVerify verify = verify(node, opened.readings(), meters);
     NodeHealth health =
         parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify, meters)));
     late.health().complete(health);
@@ -368,7 +368,7 @@ final class Assembly {
     return readings;
   }
 
-  private RegularVerify verify(NodeParts node, VerifyReadings readings) {
+  private RegularVerify verify(NodeParts node, VerifyReadings readings, Meters meters) {
     RaftNode raft = node.raft();
     Verifier verifier =
         parts.add(
@@ -385,7 +385,7 @@ final class Assembly {
             config.replication().verifyEvery(),
             () -> leadsOrderLog(raft),
             readings::latest,
-            verifier::verify));
+            request -> verifier.verify(request).thenApply(meters::verified)));
   }
 
   /** What may keep any node from being ready. */

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.proto.v1.VerifyReply;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import io.micrometer.core.instrument.Counter;
@@ -57,6 +58,7 @@ public final class Meters implements Timings, AutoCloseable {
   private final CompositeMeterRegistry registry = new CompositeMeterRegistry().add(prometheus);
   private final StateMeters state;
   private final FeedMeters feed;
+  private final VerifyMeters verify;
   private final Map<Step, Timer> steps = new EnumMap<>(Step.class);
   private final Map<Integer, Timer> delays = new ConcurrentHashMap<>();
   private final Map<String, Long> loggedConflicts = new ConcurrentHashMap<>();
@@ -81,6 +83,7 @@ public final class Meters implements Timings, AutoCloseable {
                 OtlpPush.start(new OtlpSettings(self, cluster, target), () -> look.run())));
     this.state = new StateMeters(registry, database);
     this.feed = new FeedMeters(registry);
+    this.verify = new VerifyMeters(registry);
     for (Step step : Step.values()) {
       steps.put(
           step,
@@ -196,6 +199,7 @@ public final class Meters implements Timings, AutoCloseable {
       new ProcessorMetrics().bindTo(registry);
     }
     state.update(status, shards, conflicts);
+    verify.update(status.getCluster());
     return prometheus.scrape();
   }
 
@@ -217,6 +221,12 @@ public final class Meters implements Timings, AutoCloseable {
   /** What the next scrape says of the change feed. */
   public void feed(SinksReply now) {
     feed.update(now);
+  }
+
+  /** Records the result of a comparison, and returns it. */
+  public VerifyReply verified(VerifyReply reply) {
+    verify.record(reply.getReport());
+    return reply;
   }
 
   /** How many conflicts of each reason the next scrape reports as logged since the start. */

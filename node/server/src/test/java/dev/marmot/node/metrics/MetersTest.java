@@ -19,6 +19,7 @@ import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinkStatus;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
+import dev.marmot.proto.v1.VerifyReply;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.LogRow;
 import java.io.IOException;
@@ -163,6 +164,24 @@ class MetersTest {
             name ->
                 metrics.contains("# TYPE " + name + " counter")
                     || metrics.contains("# TYPE " + name + " histogram"));
+  }
+
+  @Test
+  void verify_hasAResultUnlessNodesAreMissingAndTheOthersAgree() {
+    String equal = "marmot_verify_timestamp_seconds{cluster=\"shop\",result=\"equal\"} 0.0";
+    String different = equal.replace("equal", "different");
+    VerifyReply.Builder reply = VerifyReply.newBuilder();
+
+    meters.verified(reply.build());
+    assertThat(scrape().lines()).contains(equal, different);
+
+    reply.getReportBuilder().addDifferencesBuilder().setTable("orders");
+    meters.verified(reply.build());
+    assertThat(scrape().lines()).contains(equal).doesNotContain(different);
+
+    reply.getReportBuilder().clearDifferences().setEqual(true);
+    meters.verified(reply.build());
+    assertThat(scrape().lines()).doesNotContain(equal, different);
   }
 
   @Test

@@ -46,6 +46,7 @@ public final class DirectoryControl implements ServerControl {
     ReplicatedDirectory directory = data.directory;
     PrimaryCalls primary = new PrimaryCalls(raft, data.primaries, data::primary);
     PositionHandler positions = new PositionHandler(directory, () -> directory.begin().get());
+    DirectoryVerifier verifier = new DirectoryVerifier(raft, directory);
     RemoveHandler removal =
         new RemoveHandler(
             self,
@@ -70,7 +71,9 @@ public final class DirectoryControl implements ServerControl {
         .on(ControlGrpc.getDrainMethod(), request -> primary.drain(calls.shards, request))
         .on(ControlGrpc.getRemoveMethod(), request -> primary.remove(removal, request))
         .on(ControlGrpc.getSetVotingMethod(), new VotingHandler(self, raft, health.peers())::set)
-        .on(ControlGrpc.getVerifyMethod(), new DirectoryVerifier(raft, directory)::verify);
+        .on(
+            ControlGrpc.getVerifyMethod(),
+            request -> verifier.verify(request).thenApply(meters::verified));
   }
 
   private CompletionStage<SaveSnapshotReply> save(NodeConfig config, SaveSnapshotRequest request) {
