@@ -378,13 +378,22 @@
                       <arg value="--no-man-pages"/>
                       <arg value="--compress=2"/>
                     </exec>
+                    <!-- JNA needs the module java.desktop, but not these, which need X11, fonts and sound. -->
+                    <delete>
+                      <fileset dir="${dist}/runtime/lib" includes="libawt_xawt.so,libjawt.so,libsplashscreen.so,libfontmanager.so,libfreetype.so,libjavajpeg.so,liblcms.so,libjsound.so"/>
+                    </delete>
                     <!-- The launcher's archive for faster starts builds on this one, which jlink leaves out. -->
                     <exec executable="${dist}/runtime/bin/java" failonerror="true">
                       <arg value="-Xshare:dump"/>
                     </exec>
                     <copy file="${node.directory}/target/marmot.jar" todir="${dist}/lib"/>
                     <copy file="${node.directory}/../scripts/marmot" todir="${dist}/bin"/>
-                    <copy file="${project.build.directory}/marmot.cdx.json" todir="${dist}"/>
+                    <java classpath="${dist}/lib/marmot.jar" failonerror="true" fork="true" sourcefile="${project.basedir}/src/build/BillOfMaterials.java">
+                      <arg value="${project.build.directory}/marmot.cdx.json"/>
+                      <arg value="${dist}/marmot.cdx.json"/>
+                      <arg value="${dist}/lib/marmot.jar"/>
+                      <arg value="${io.netty:netty-common:jar}"/>
+                    </java>
                     <chmod file="${dist}/bin/marmot" perm="755"/>
                     <copy todir="${dist}">
                       <fileset dir="${node.directory}/.." includes="LICENSE,CHANGELOG.md,README.md,docs/**"/>
@@ -409,6 +418,17 @@
                     <copy todir="${dist}/examples">
                       <fileset dir="${project.basedir}/src/dist" includes="marmot.*,*.yaml,Dockerfile,helm/**"/>
                     </copy>
+                    <condition property="jdeb.skip" value="true">
+                      <not>
+                        <available file="/usr/bin/dpkg-shlibdeps"/>
+                      </not>
+                    </condition>
+                    <echo if:true="${jdeb.skip}" message="No .deb is built: that needs dpkg-shlibdeps, from Debian's dpkg-dev, and no -Djdeb.skip." xmlns:if="ant:if"/>
+                    <exec executable="${project.basedir}/src/build/deb-depends.sh" failonerror="true" logError="true" outputproperty="dist.depends" unless:true="${jdeb.skip}" xmlns:unless="ant:unless">
+                      <env key="JAR" value="${java.home}/bin/jar"/>
+                      <arg value="${dist}"/>
+                      <arg value="${project.build.directory}/deb-depends"/>
+                    </exec>
                   </target>
                 </configuration>
               </execution>

@@ -3,6 +3,7 @@
 # three nodes by configuration file, started with the command of the systemd unit, an upgrade, a removal. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
+checks=$PWD/scripts/harness/packaging
 fail() { echo "packages: $1" >&2; exit 1; }
 
 work=$(mktemp -d)
@@ -18,9 +19,10 @@ git clone -q "file://$work/origin.git" "$work/clone"
 "$work/clone/scripts/harness/packaging/embedding.sh" -Pdist
 
 # The same sources give the same jar, also in another directory.
-mvn -B -q package -DskipTests
+mvn -B -q -Pdist package -DskipTests
 cmp node/target/marmot.jar "$work/clone/node/target/marmot.jar" ||
   fail "the jar is not reproducible; if another JDK has built this checkout, run mvn clean first"
+cmp {.,"$work/clone"}/node/app/target/dist/marmot.cdx.json || fail "the bill of materials is not reproducible"
 mv "$work"/clone/node/target/marmot{-*.tar.gz,_*.deb} "$work"
 rm -rf "$work/clone"
 deb=$(ls "$work"/marmot_*.deb)
@@ -51,6 +53,8 @@ DEBIAN_FRONTEND=noninteractive apt-get install -y -q "$deb"
 demo marmot
 [ -s /usr/share/doc/marmot/copyright ] || fail "the Debian package has no copyright file"
 diff -r marmot/licenses /opt/marmot/licenses || fail "the Debian package has other licences than the archive"
+cmp marmot/marmot.cdx.json /opt/marmot/marmot.cdx.json || fail "the packages have different bills of materials"
+python3 -B "$checks/contents.py" /opt/marmot "$(dpkg-deb -f "$deb" Depends)"
 # No other Java may help it.
 bare=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME="$work")
 clean() { "${bare[@]}" "$@"; }
