@@ -172,8 +172,10 @@ final class FileSink implements ChangeSink {
     }
     if (compresses) {
       Path next = directory.resolve("." + name + ".new");
+      Files.deleteIfExists(next);
       try (OutputStream out =
-          new ZstdOutputStream(Files.newOutputStream(next), 1).setChecksum(true)) {
+          new ZstdOutputStream(Files.newOutputStream(PrivateFiles.create(next)), 1)
+              .setChecksum(true)) {
         Files.copy(file, out);
       }
       PrivateFiles.shareAsItsDirectory(next);
