@@ -38,6 +38,8 @@ JUPYTERHUB_PROXY = "configurable-http-proxy@5.3.0"
 GOOSE = "github.com/pressly/goose/v3/cmd/goose@v3.30.2"
 # The newest version that needs no newer Go than the other tools.
 POCKETBASE = "github.com/pocketbase/pocketbase/examples/base@v0.36.8"
+# A server that calls a refused message a duplicate, and the newest that needs no newer Go than the other tools.
+NATS_SERVERS = ("github.com/nats-io/nats-server/v2@v2.10.24", "github.com/nats-io/nats-server/v2@v2.15.3")
 
 # conda-forge
 ACTIONLINT = "actionlint=1.7.12"

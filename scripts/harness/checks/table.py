@@ -14,6 +14,7 @@ CLUSTER = [*BUILD, program("sqlite3"), program("cc", "build-essential"), program
 VENV = Debian("python3-venv", "python3 -c 'import ensurepip'")
 IP = program("ip", "iproute2")
 PROMTOOL = program("promtool", "prometheus")
+DPKG_DEV = program("dpkg-shlibdeps", "dpkg-dev")
 BROWSER = [program("chromium"), program("chromedriver", "chromium-driver")]
 SQLITE_HEADERS = Debian("libsqlite3-dev", "echo '#include <sqlite3.h>' | cc -E -")
 TOOLCHAINS = [VENV, program("npm"), program("go", "golang-go"), program("make"), program("g++")]
@@ -27,7 +28,7 @@ SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
 MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
              "WholeTransactionsTest,ConstraintRacesTest")
-NEEDS_HISTORY = ("git cat-file -e 'fba1ef9d^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
+NEEDS_HISTORY = ("git cat-file -e 'c1b63466^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
 PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
 
@@ -55,9 +56,9 @@ CHECKS = (
     Check("workflow", "actionlint on the workflow that runs these checks",
           "actionlint .github/workflows/*.yml", [program("shellcheck"), Conda("actionlint", pins.ACTIONLINT)],
           [Run(LINT, 5)]),
-    Check("alerts", "the syntax of the alert rules",
-          "promtool check rules docs/operations/marmot-alerts.yml", [PROMTOOL],
-          [Run(LINT, 5)]),
+    Check("alerts", "the unit tests of the alert rules",
+          "promtool test rules scripts/harness/alerts.test.yml", [PROMTOOL],
+          [Run(LINT, 10)]),
 
     Check("harness", "the unit tests of these checks and of their oracles",
           "python3 -B -m unittest discover --start-directory scripts", CLUSTER,
@@ -66,8 +67,8 @@ CHECKS = (
           "mvn -B verify", BUILD,
           [Run(CI, 240)]),
     Check("tests", 'the Java tests with the tag "ci", which take longer or need other programs',
-          "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER],
-          [Run(CI, 540)]),
+          "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER, program("rclone")],
+          [Run(CI, 720)]),
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", [*CLUSTER, *SQLCIPHER],
           [Run(EXTENDED, 1080)]),
@@ -150,8 +151,8 @@ CHECKS = (
           [Run(EXTENDED, 45, "bootstrap overrun"), Run(CAMPAIGNS, 900)]),
     Check("upgrade", "upgrades from the earlier releases, which it builds from the Git history",
           NEEDS_HISTORY + harness("upgrading.main"), [*CLUSTER, program("zstd")],
-          [Run(CI, 230, "fba1ef9d"), Run(EXTENDED, 240, "0d202c14"), Run(CAMPAIGNS, 150, "1ab7b357"),
-           Run(CAMPAIGNS, 150, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
+          [Run(CI, 250, "c1b63466"), Run(EXTENDED, 230, "fba1ef9d"), Run(EXTENDED, 240, "0d202c14"),
+           Run(CAMPAIGNS, 150, "1ab7b357"), Run(CAMPAIGNS, 150, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("setup", "init and join from the manual, as an ordinary user of the archive on four servers",
           harness("setting_up"), [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3")],
           [Run(EXTENDED, 120, "database directory"), Run(EXTENDED, 240, "database-witness directory-witness")]),
@@ -174,7 +175,7 @@ CHECKS = (
           [Run(EXTENDED, 600)]),
     Check("services", "two clusters of the Debian package through a kill, an upgrade and a reboot, with real systemd",
           harness("hosting.services"),
-          [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), Java25(),
+          [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), Java25(), DPKG_DEV,
            program("systemd-nspawn", "systemd-container")],
           [Run(EXTENDED, 520)]),
     Check("streams", "the proxy holds 10,000 idle streams in the default heap, and refuses more",
@@ -191,9 +192,15 @@ CHECKS = (
           [Run(EXTENDED, 15)]),
     Check("feed", "consumers of NATS, a webhook, files and a subscription stay equal through kills",
           harness("feeding.sinks"),
-          [*CLUSTER, *BROWSER, PROMTOOL, program("nats-server"), program("zstd"), program("openssl"), VENV,
+          [*CLUSTER, *BROWSER, program("nats-server"), program("zstd"), program("openssl"), VENV,
            Pip(pins.FEED_CLIENTS)],
           [Run(EXTENDED, 240)]),
+    Check("nats", "an old and a current NATS get every event through full, shared and failing streams",
+          harness("feeding.nats_delivery"), [*CLUSTER, program("go", "golang-go")],
+          [Run(CI, 80, "--old-only full shared oversized"), Run(EXTENDED, 200)]),
+    Check("prometheus", "the manual's scrape configuration and the alerts, on a cluster from init and join",
+          harness("alerting"), [*CLUSTER, program("prometheus")],
+          [Run(EXTENDED, 50)]),
     Check("stores", "restores a destroyed cluster from S3; the same commands with SFTP and WebDAV",
           harness("feeding.stores"),
           [*CLUSTER, program("rclone"), program("age"), program("sshd", "openssh-server"), program("zstd"),
@@ -218,7 +225,8 @@ CHECKS = (
           harness("manual.main"), [*CLUSTER, *TOOLCHAINS, *RAILS, program("openssl")],
           [Run(CI, 90, "README.md docs/getting-started.md docs/concepts/*.md"), Run(EXTENDED, 900)]),
     Check("packages", "builds from a clone; installs, uses and removes the packages; compares two builds",
-          "scripts/harness/packaging/packages.sh", [*CLUSTER, PROMTOOL, program("systemd-analyze", "systemd")],
+          "scripts/harness/packaging/packages.sh",
+          [*CLUSTER, DPKG_DEV, PROMTOOL, program("systemd-analyze", "systemd")],
           [Run(EXTENDED, 300)]),
     Check("applications", "unmodified applications on a cluster and on a plain file",
           harness("compatibility.main"), [*CLUSTER, *TOOLCHAINS],
