@@ -8,8 +8,9 @@ import picocli.CommandLine.Option;
 /** {@code marmot remove}. Confined to the main thread. */
 @Command(
     description =
-        "Permanently removes a node from the cluster. The node may be up or down. Its id"
-            + " cannot be reused. Send the command to a different member.",
+        "Permanently removes a node from the cluster. A running node must first send all its"
+            + " commits, and then refuses writes. Its id cannot be reused. Send the command to a"
+            + " different member.",
     mixinStandardHelpOptions = true)
 final class RemoveCommand extends ReplyCommand {
   @Option(names = "--node", paramLabel = "N", required = true, description = "Node id.")
@@ -18,12 +19,12 @@ final class RemoveCommand extends ReplyCommand {
   @Option(
       names = "--force",
       description =
-          "Skip the checks that no rows are lost and that a quorum remains. Still needs a quorum now.")
+          "Remove it although commits or rows may be lost, or no quorum remains. Still needs a quorum now.")
   private boolean force;
 
   @Option(
       names = "--require-flush",
-      description = "Fail unless the node has sent all its commits and conflicts.")
+      description = "Also refuse a node that is down, since it may have unsent commits.")
   private boolean requireFlush;
 
   RemoveCommand(Environment environment) {
@@ -38,10 +39,10 @@ final class RemoveCommand extends ReplyCommand {
             .setForce(force)
             .setRequireFlush(requireFlush)
             .build();
-    RemoveReply reply = node().change(stub -> stub.remove(request));
+    RemoveReply reply = node().change(PrimaryCommand.CHANGED_WITHIN, stub -> stub.remove(request));
     warn(reply.getWarningsList());
     String lost =
-        "; it did not answer before: what it had not sent is only in its file, so keep that";
+        "; it did not answer before, or could not send everything: what it had not sent is only in its file, so keep that";
     tell(
         reply, "n" + reply.getNode() + " is no longer a member" + (reply.getFlushed() ? "" : lost));
     return ExitCode.OK;

@@ -16,6 +16,7 @@ import dev.marmot.proto.v1.PrimaryOrderReply;
 import dev.marmot.proto.v1.WriterChoice;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
+import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
@@ -29,6 +30,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,11 +44,13 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   private final ElectionConfig config;
   private final WritableReplica replica;
+  private final RaftNode raft;
   private final LeaseVoter voter;
   private final RoleKeeper role;
   private final Handover handover;
   private final WriterSwitch writers;
   private final ExecutorService jobs;
+  private final AtomicInteger removals = new AtomicInteger();
   private volatile String problem = "";
 
   // Confined to the thread of the role.
@@ -65,7 +70,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
       Candidate starting = Candidate.newBuilder().setObstacle(Fitness.STARTING).build();
       return LeaseCalls.handlers(
           voter,
-          () -> later.isDone() ? later.join().role.candidate() : starting,
+          () -> later.isDone() ? later.join().candidate() : starting,
           order -> later.thenCompose(node -> node.take(order)));
     }
   }
@@ -73,11 +78,18 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   public Primaries(NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter) {
     this.config = node.availability().election();
     this.replica = replica;
+    this.raft = raft;
     this.voter = voter;
     this.role = new RoleKeeper(node, replica, raft, voter);
     this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
     this.jobs = JobThread.open(node.self() + "-handover");
+  }
+
+  /** A node whose writes were stopped for its removal takes that for a switch, and so waits. */
+  private Candidate candidate() {
+    Candidate own = role.candidate();
+    return removals.get() > 0 ? own.toBuilder().setSwitching(true).build() : own;
   }
 
   /** Call before the replica starts. */
@@ -194,6 +206,51 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   /** Has a node hand over before it is removed, if it is the primary and another can take over. */
   public CompletionStage<List<String>> vacate(int node) {
     return node == role.self ? CompletableFuture.completedFuture(List.of()) : moveAway(node);
+  }
+
+  /**
+   * Has another node stop its application, refuse writes and send its last commits, and then runs
+   * its removal. The node accepts writes again if that fails, or if this node stops meanwhile.
+   *
+   * @param removal is given the outcome of the stop, which fails if a commit cannot be sent
+   */
+  public <T> CompletionStage<T> withoutWrites(
+      int node, Duration limit, Function<CompletionStage<?>, CompletionStage<T>> removal) {
+    LeaseVoter.Known known = voter.known();
+    if (known.primary() != 0 && known.primary() != node && !role.term().standbyWrites()) {
+      return removal.apply(CompletableFuture.allOf());
+    }
+    removals.incrementAndGet();
+    PrimaryOrder resume = PrimaryOrder.newBuilder().setResumeWrites(true).build();
+    return CompletableFuture.allOf()
+        .thenCompose(begun -> removal.apply(stopWrites(node, known.term(), limit)))
+        .whenComplete(
+            (done, failure) -> {
+              removals.decrementAndGet();
+              if (failure != null) {
+                var unused = writers.order(node, resume, limit);
+              }
+            });
+  }
+
+  /** A node ignores the order for a term that has ended. */
+  private CompletionStage<Void> stopWrites(int node, long term, Duration limit) {
+    PrimaryOrder stop = PrimaryOrder.newBuilder().setStopWrites(term).build();
+    return LeaseCalls.ORDER
+        .call(raft.to(new NodeId(node)), stop, limit)
+        .thenCompose(
+            reply -> {
+              if (!reply.getError().isEmpty()) {
+                // The same step serves a change of the primary, in whose terms it reports.
+                throw new IllegalStateException(
+                    reply
+                        .getError()
+                        .replaceAll("^cannot .*? the primary: |; see `marmot primary`$", ""));
+              }
+              return reply.getTerm() > term
+                  ? stopWrites(node, reply.getTerm(), limit)
+                  : CompletableFuture.allOf();
+            });
   }
 
   /** Has a node hand over, if it is the primary and another can take over. */

@@ -10,8 +10,11 @@ import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.PrimaryRequest;
 import dev.marmot.proto.v1.RemoveReply;
 import dev.marmot.proto.v1.RemoveRequest;
+import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -57,14 +60,19 @@ record PrimaryCalls(RaftNode raft, Primaries primaries, Supplier<PrimaryReply.Bu
         .thenApply(warnings -> status.get().addAllWarnings(warnings).build());
   }
 
-  /** The primary hands over before it is removed. */
+  /** The primary hands over before it is removed, unless it cannot and the removal is forced. */
   CompletionStage<RemoveReply> remove(RemoveHandler handler, RemoveRequest request) {
     return primaries
         .vacate(request.getNode())
+        .exceptionallyCompose(
+            failure ->
+                request.getForce()
+                    ? CompletableFuture.completedFuture(List.of(Failures.reason(failure)))
+                    : CompletableFuture.failedFuture(failure))
         .thenCompose(
             warnings ->
                 handler
-                    .remove(request)
+                    .remove(request, primaries::withoutWrites)
                     .thenApply(reply -> reply.toBuilder().addAllWarnings(warnings).build()));
   }
 

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -25,8 +26,8 @@ import org.slf4j.LoggerFactory;
 final class RemoveHandler {
   private static final Logger log = LoggerFactory.getLogger(RemoveHandler.class);
   private static final Duration FLUSH = Duration.ofSeconds(10);
-  private static final Duration PROBE = Duration.ofSeconds(2);
   private static final Duration BACKLOG = Duration.ofMinutes(1);
+  private static final Duration STOP = Duration.ofMinutes(3);
   private static final Duration CATCH_UP = Duration.ofSeconds(10);
 
   private final NodeId self;
@@ -35,6 +36,15 @@ final class RemoveHandler {
   private final IntPredicate halfRemoved;
   private final LongFunction<CompletionStage<Long>> reached;
   private final Supplier<Optional<String>> obstacle;
+
+  /** See {@link dev.marmot.node.primary.Primaries#withoutWrites}. */
+  @FunctionalInterface
+  interface WriteStop {
+    CompletionStage<RemoveReply> around(
+        int node,
+        Duration limit,
+        Function<CompletionStage<?>, CompletionStage<RemoveReply>> removal);
+  }
 
   /**
    * Puts it together.
@@ -62,7 +72,7 @@ final class RemoveHandler {
    * The raft logs first: when they refuse, nothing has changed. What broke off in between is
    * finished by asking again.
    */
-  CompletionStage<RemoveReply> remove(RemoveRequest request) {
+  CompletionStage<RemoveReply> remove(RemoveRequest request, WriteStop writes) {
     int node = request.getNode();
     boolean force = request.getForce();
     String what = "cannot remove node %s: ".formatted(Integer.toUnsignedString(node));
@@ -75,21 +85,44 @@ final class RemoveHandler {
       throw members.none(what);
     }
     log.atWarn().addKeyValue("node", node).addKeyValue("force", force).log("removing a node");
-    CompletionStage<Boolean> out =
+    return ClusterFaults.told(
         isMember
             ? raft.checkRemoval(new NodeId(node), force)
-                .thenCompose(possible -> flushThenRemove(new NodeId(node), request))
-            : CompletableFuture.completedFuture(false);
-    return ClusterFaults.told(
-        out.thenCompose(
-            flushed ->
-                new Removal(raft)
-                    .end(node)
-                    .exceptionallyCompose(failure -> halfDone(node, failure))
-                    .thenCompose(reached::apply)
-                    .thenApply(
-                        ended ->
-                            RemoveReply.newBuilder().setNode(node).setFlushed(flushed).build())));
+                .thenCompose(possible -> removeMember(new NodeId(node), request, writes))
+            : end(node, false));
+  }
+
+  /** The node sends its backlog before its writes stop, so that a refusal disturbs nothing. */
+  private CompletionStage<RemoveReply> removeMember(
+      NodeId node, RemoveRequest request, WriteStop writes) {
+    return hasSent(node, request, flush(node, request.getForce()))
+        .thenCompose(
+            flushed -> {
+              if (!flushed || raft.witnesses().contains(node)) {
+                return takeOut(node, request.getForce(), flushed);
+              }
+              Duration limit = request.getForce() ? FLUSH : STOP;
+              return writes.around(
+                  node.value(),
+                  limit,
+                  stopped ->
+                      hasSent(node, request, stopped.thenCompose(done -> flush(node, limit)))
+                          .thenCompose(all -> takeOut(node, request.getForce(), all)));
+            });
+  }
+
+  private CompletionStage<RemoveReply> takeOut(NodeId node, boolean force, boolean flushed) {
+    return (force ? CompletableFuture.completedFuture(-1L) : caughtUp(node))
+        .thenCompose(unused -> raft.remove(node, force))
+        .thenCompose(done -> end(node.value(), flushed));
+  }
+
+  private CompletionStage<RemoveReply> end(int node, boolean flushed) {
+    return new Removal(raft)
+        .end(node)
+        .exceptionallyCompose(failure -> halfDone(node, failure))
+        .thenCompose(reached::apply)
+        .thenApply(ended -> RemoveReply.newBuilder().setNode(node).setFlushed(flushed).build());
   }
 
   private static CompletionStage<Long> halfDone(int node, Throwable failure) {
@@ -103,37 +136,40 @@ final class RemoveHandler {
             cause));
   }
 
-  private CompletionStage<Boolean> flushThenRemove(NodeId node, RemoveRequest request) {
-    boolean force = request.getForce();
-    return flush(node, force)
-        .thenApply(position -> true)
-        .exceptionally(failure -> giveUp(node, failure, request.getRequireFlush()))
-        .thenCompose(
-            flushed ->
-                (force ? CompletableFuture.completedFuture(-1L) : caughtUp(node))
-                    .thenCompose(unused -> raft.remove(node, force))
-                    .thenApply(done -> flushed));
-  }
-
-  /** Completes when the node has sent everything. One that is up gets time for its backlog. */
+  /** Completes when the node has sent everything. One that runs gets time for its backlog. */
   private CompletionStage<Long> flush(NodeId node, boolean force) {
-    CompletableFuture<Long> first = PeerCalls.flush(raft, node, List.of(self), FLUSH);
+    CompletableFuture<Long> first = flush(node, FLUSH);
     return force
         ? first
         : first.exceptionallyCompose(
             failure ->
-                isUp(node)
-                    .thenCompose(
-                        up -> up ? PeerCalls.flush(raft, node, List.of(self), BACKLOG) : first));
+                members.isRunning(node).thenCompose(runs -> runs ? flush(node, BACKLOG) : first));
   }
 
-  private CompletionStage<Boolean> isUp(NodeId node) {
-    return PeerCalls.await(raft, node, 0, PROBE).handle((position, failure) -> failure == null);
+  private CompletableFuture<Long> flush(NodeId node, Duration limit) {
+    return PeerCalls.flush(raft, node, List.of(self), limit);
   }
 
-  private static boolean giveUp(NodeId node, Throwable failure, boolean required) {
-    String reason = Failures.root(failure).getMessage();
-    if (required) {
+  /** Fails if the sending has failed and the request does not accept that. */
+  private CompletionStage<Boolean> hasSent(
+      NodeId node, RemoveRequest request, CompletionStage<?> sending) {
+    return sending
+        .thenApply(sent -> true)
+        .exceptionallyCompose(
+            failure ->
+                members.isRunning(node).thenApply(runs -> giveUp(node, request, runs, failure)));
+  }
+
+  private static boolean giveUp(
+      NodeId node, RemoveRequest request, boolean runs, Throwable failure) {
+    String reason = Failures.reason(failure);
+    if (runs && !request.getForce()) {
+      throw new ChangeException(
+          ChangeException.Outcome.NOT_NOW,
+          "cannot remove %s: it is running, and may have commits or conflicts that no other node has (%s); fix that and try again, or add --force and keep its data"
+              .formatted(node, reason),
+          failure);
+    } else if (request.getRequireFlush()) {
       throw new ChangeException(
           ChangeException.Outcome.NOT_NOW,
           "cannot remove %s: it has not sent all its commits and conflicts (%s); see `marmot status` and try again, or leave out --require-flush and keep its file"

@@ -31,6 +31,7 @@ final class FakeRaftNode implements RaftNode {
   final List<String> done = new CopyOnWriteArrayList<>();
   volatile List<Integer> nodes;
   volatile boolean silent;
+  volatile int portOfThird = 1;
   volatile Duration flushTakes = Duration.ZERO;
   volatile int failingMoves;
   volatile @Nullable RuntimeException refusal;
@@ -79,7 +80,9 @@ final class FakeRaftNode implements RaftNode {
 
   @Override
   public List<Member> members() {
-    return nodes.stream().map(id -> new Member(new NodeId(id), "127.0.0.1", 1)).toList();
+    return nodes.stream()
+        .map(id -> new Member(new NodeId(id), "127.0.0.1", id == 3 ? portOfThird : 1))
+        .toList();
   }
 
   @Override

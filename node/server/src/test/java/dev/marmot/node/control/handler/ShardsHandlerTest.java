@@ -26,6 +26,9 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ProposalException;
 import dev.marmot.sqlite.ReplicaState;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +38,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ShardsHandlerTest {
   private final Map<Integer, Long> epochs = new ConcurrentHashMap<>(Map.of(1, 4L, 2, 2L, 3, 9L));
@@ -58,6 +64,14 @@ class ShardsHandlerTest {
           CompletableFuture::completedFuture,
           Optional::empty);
 
+  private CompletionStage<?> stop = CompletableFuture.allOf();
+
+  private CompletionStage<RemoveReply> stopped(
+      int node, Duration limit, Function<CompletionStage<?>, CompletionStage<RemoveReply>> rest) {
+    raft.done.add("stop " + node);
+    return rest.apply(stop);
+  }
+
   private boolean isHalfRemoved(int node) {
     return epochs.containsKey(node) && epochs.get(node) != ReplicaState.REMOVED;
   }
@@ -75,7 +89,8 @@ class ShardsHandlerTest {
   }
 
   private CompletionStage<RemoveReply> remove(int node, boolean force) {
-    return removal.remove(RemoveRequest.newBuilder().setNode(node).setForce(force).build());
+    return removal.remove(
+        RemoveRequest.newBuilder().setNode(node).setForce(force).build(), this::stopped);
   }
 
   private static <T> T done(CompletionStage<T> stage) {
@@ -104,7 +119,8 @@ class ShardsHandlerTest {
   void remove_sendsWhatTheNodeHasThenTakesItOutThenEndsItsEpochs() {
     assertThat(done(remove(3, true)).getFlushed()).isTrue();
 
-    assertThat(raft.done).containsExactly("flush n3", "remove n3 by force", "end 3");
+    assertThat(raft.done)
+        .containsExactly("flush n3", "stop 3", "flush n3", "remove n3 by force", "end 3");
   }
 
   @Test
@@ -121,10 +137,12 @@ class ShardsHandlerTest {
             Optional::empty);
     RemoveRequest request = RemoveRequest.newBuilder().setNode(3).build();
 
-    assertThat(kind(lagging.remove(request))).isEqualTo(Kind.UNAVAILABLE);
-    assertThat(raft.done).containsExactly("flush n3");
+    assertThat(kind(lagging.remove(request, this::stopped))).isEqualTo(Kind.UNAVAILABLE);
+    assertThat(raft.done).containsExactly("flush n3", "stop 3", "flush n3");
 
-    assertThat(done(lagging.remove(request.toBuilder().setForce(true).build())).getNode())
+    assertThat(
+            done(lagging.remove(request.toBuilder().setForce(true).build(), this::stopped))
+                .getNode())
         .isEqualTo(3);
   }
 
@@ -139,9 +157,9 @@ class ShardsHandlerTest {
             CompletableFuture::completedFuture,
             () -> Optional.of("it has just started"));
 
-    assertThat(kind(starting.remove(RemoveRequest.newBuilder().setNode(3).build())))
+    assertThat(kind(starting.remove(RemoveRequest.newBuilder().setNode(3).build(), this::stopped)))
         .isEqualTo(Kind.UNAVAILABLE);
-    assertThat(raft.done).containsExactly("flush n3");
+    assertThat(raft.done).containsExactly("flush n3", "stop 3", "flush n3");
   }
 
   @Test
@@ -150,7 +168,7 @@ class ShardsHandlerTest {
 
     assertThat(kind(remove(3, false))).isEqualTo(Kind.FAILED);
 
-    assertThat(raft.done).containsExactly("flush n3");
+    assertThat(raft.done).containsExactly("flush n3", "stop 3", "flush n3");
   }
 
   @Test
@@ -180,27 +198,44 @@ class ShardsHandlerTest {
   }
 
   @Test
-  void remove_ofARunningNode_waitsForItsBacklog() {
-    raft.flushTakes = Duration.ofSeconds(30);
+  void remove_ofADeadNode_isRefusedOnRequest() {
+    raft.silent = true;
+    RemoveRequest request = RemoveRequest.newBuilder().setNode(3).setRequireFlush(true).build();
 
-    assertThat(done(remove(3, false)).getFlushed()).isTrue();
+    assertThat(kind(removal.remove(request, this::stopped))).isEqualTo(Kind.UNAVAILABLE);
 
-    assertThat(raft.done).endsWith("flush n3", "remove n3", "end 3");
+    assertThat(raft.done).isEmpty();
   }
 
   @Test
-  void remove_ofARunningNodeThatCannotSend_saysSo_orIsRefusedOnRequest() {
-    raft.flushTakes = Duration.ofDays(1);
+  void remove_ofARunningNode_waitsForItsBacklog() throws IOException {
+    raft.flushTakes = Duration.ofSeconds(30);
 
-    assertThat(
-            kind(
-                removal.remove(
-                    RemoveRequest.newBuilder().setNode(3).setRequireFlush(true).build())))
-        .isEqualTo(Kind.UNAVAILABLE);
-    assertThat(raft.done).doesNotContain("remove n3", "end 3");
+    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
+      raft.portOfThird = port.getLocalPort();
+      assertThat(done(remove(3, false)).getFlushed()).isTrue();
+    }
 
-    assertThat(done(remove(3, false)).getFlushed()).isFalse();
-    assertThat(raft.done).endsWith("remove n3", "end 3");
+    assertThat(raft.done).endsWith("stop 3", "flush n3", "remove n3", "end 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"frozen", "slow", "not stopping"})
+  void remove_ofARunningNodeThatCannotSend_isRefused_unlessForced(String fault) throws IOException {
+    switch (fault) {
+      case "frozen" -> raft.silent = true;
+      case "slow" -> raft.flushTakes = Duration.ofDays(1);
+      default -> stop = CompletableFuture.failedFuture(new IllegalStateException(fault));
+    }
+
+    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
+      raft.portOfThird = port.getLocalPort();
+      assertThat(kind(remove(3, false))).isEqualTo(Kind.UNAVAILABLE);
+      assertThat(raft.done).doesNotContain("remove n3", "end 3");
+
+      assertThat(done(remove(3, true)).getFlushed()).isFalse();
+    }
+    assertThat(raft.done).endsWith("remove n3 by force", "end 3");
   }
 
   @Test
