@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -18,7 +17,7 @@ import java.util.function.Predicate;
  */
 public final class BackupDifference implements AutoCloseable {
   private static final int PAGE = 256;
-  private static final int MAX_LISTED = 100;
+  static final int MAX_LISTED = 100;
   private static final String FIND =
       """
       CREATE TEMP TABLE difference AS SELECT * FROM (
@@ -29,13 +28,13 @@ public final class BackupDifference implements AutoCloseable {
         WHERE blocks > 0 OR wanted != present;
       INSERT INTO difference SELECT path, 0, x'', entry, 0 FROM live.entry
         WHERE kind > 0 AND path NOT IN (SELECT path FROM main.entry) ORDER BY path DESC;
+      CREATE TEMP TABLE restored(path TEXT PRIMARY KEY, stamp INTEGER, former BLOB);
       """;
 
   private final BackupFile backup;
   private final Predicate<String> replicates;
   private final PathScope scope;
   private final DataChanges.Builder summary = DataChanges.newBuilder();
-  private final List<String> differingContent = new ArrayList<>();
   private final AtomicLong bytes = new AtomicLong();
   final AtomicLong written = new AtomicLong();
 
@@ -102,11 +101,6 @@ public final class BackupDifference implements AutoCloseable {
         page = after(page.get(page.size() - 1).number())) {
       for (Change change : page) {
         count(summary, change.path(), change.adds(), change.removes());
-        // A directory stays if it has files that do not replicate.
-        boolean stays = change.removes() && change.present().getKind() == FileEntry.Kind.DIRECTORY;
-        if (change.changesContent() && !stays && differingContent.size() < MAX_LISTED) {
-          differingContent.add(change.path());
-        }
         bytes.addAndGet(change.changesContent() ? change.wanted().entry().getLength() : 0);
         if (change.blocks() * change.wanted().entry().getBlockSize() > DirectoryLimits.CUT_BYTES
             && backup
@@ -201,11 +195,6 @@ public final class BackupDifference implements AutoCloseable {
         }
       }
     }
-  }
-
-  /** The first paths that differ by more than their owner, permissions or time. */
-  public List<String> differingContent() {
-    return List.copyOf(differingContent);
   }
 
   BackupFile backup() {

@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,9 +26,12 @@ final class BackupWriter {
   /** Cuts are made between two steps. */
   private static final long STEP_BYTES = 32 << 20;
 
+  private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final BackupDifference difference;
   private final FileTree tree;
   private final Owners owners;
+  private final RestoredFiles restored;
   private long done;
 
   /** Of the copy that will replace the next path. */
@@ -36,6 +41,7 @@ final class BackupWriter {
     this.difference = difference;
     this.tree = tree;
     this.owners = owners;
+    this.restored = new RestoredFiles(difference, tree);
   }
 
   /** Returns whether all is written. */
@@ -48,8 +54,10 @@ final class BackupWriter {
       } else if (!write(change, end)) {
         break;
       }
+      restored.note(change);
       done = change.number();
     }
+    difference.backup().sql().commit();
     return changes.isEmpty();
   }
 
@@ -120,10 +128,29 @@ final class BackupWriter {
     return true;
   }
 
+  /** A connection in WAL mode would go on committing to the deleted file, without an error. */
+  private void awaitClosed(String path) throws IOException {
+    if (!DatabaseFiles.isDatabase(tree, path)) {
+      return;
+    }
+    long start = System.nanoTime();
+    try (FileLocks locks = new FileLocks(tree.resolve(path), false)) {
+      while (locks.isOpenElsewhere()) {
+        if (System.nanoTime() - start > CLOSE_NANOS) {
+          throw new IOException(
+              "another process has the database %s open, and its next commits would be lost; stop that process"
+                  .formatted(path));
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1)); // nothing announces a close
+      }
+    }
+  }
+
   private void remove(String path) throws IOException {
     if (tree.isDirectory(path)) {
       Files.deleteIfExists(tree.resolve(FileTree.child(path, Exclusions.COPY)));
     }
+    awaitClosed(path);
     DatabaseFiles.deleteSidecars(tree, path);
     try {
       if (tree.stat(path).isPresent()) {

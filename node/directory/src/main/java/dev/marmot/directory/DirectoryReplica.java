@@ -236,6 +236,12 @@ public final class DirectoryReplica implements OrderedLogs.Listener, Closeable {
             });
   }
 
+  /** Judges the differences that remain after such a restore. */
+  public CompletableFuture<RestoredFiles.Differing> check(
+      BackupDifference restored, BackupDifference now) {
+    return ask(() -> new RestoredFiles(restored, tree).judge(now));
+  }
+
   private <T> CompletableFuture<T> ask(Request<T> request) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     requests.add(

@@ -1,12 +1,17 @@
 package dev.marmot.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.proto.v1.DataChanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -84,6 +89,65 @@ final class LiveRestoreTest {
   }
 
   @Test
+  void difference_isExplainedOnlyByALaterWrite() throws IOException {
+    try (TestCluster cluster = new TestCluster(folder, 1, new Random(1))) {
+      TestCluster.Node node = cluster.node(1);
+      write(node.root, "old", "changed", "deleted", "lost");
+      write(node.root, "one", "equal");
+      cluster.startWith(node);
+      Path backup = cluster.restoredBackup(node).resolveSibling("file");
+      write(node.root, "new", "changed", "deleted", "lost", "recreated");
+      cluster.settle(node);
+      Path spoiled = Files.copy(backup, folder.resolve("spoiled"));
+      try (ManifestSql sql = new ManifestSql(spoiled)) {
+        sql.execute(
+            """
+            UPDATE block SET (hash, data) = (SELECT hash, data FROM block WHERE entry = (SELECT id FROM entry WHERE path = 'equal'))
+            WHERE entry = (SELECT id FROM entry WHERE path = 'lost')""");
+      }
+      DirectoryReplica replica = node.replica();
+      try (BackupDifference restored = replica.compare(spoiled, PathScope.ALL)) {
+        finish(cluster, replica.restore(restored));
+        write(node.root, "app", "added", "changed", "equal", "recreated");
+        Files.delete(node.root.resolve("deleted"));
+        cluster.settle(node);
+
+        try (BackupDifference now = replica.compare(backup, PathScope.ALL)) {
+          CompletableFuture<RestoredFiles.Differing> paths = replica.check(restored, now);
+          cluster.round();
+          assertThat(paths.join().unexplained()).containsExactly("lost");
+          assertThat(paths.join().explained())
+              .containsExactlyInAnyOrder("added", "changed", "deleted", "equal", "recreated");
+        }
+      }
+    }
+  }
+
+  @Test
+  void databaseThatIsOpen_isNotReplaced() throws IOException, SQLException {
+    try (TestCluster cluster = new TestCluster(folder, 1, new Random(1))) {
+      TestCluster.Node node = cluster.node(1);
+      write(node.root, "old", "a");
+      cluster.startWith(node);
+      Path backup = cluster.restoredBackup(node).resolveSibling("file");
+      Path database = node.root.resolve("app.db");
+      try (Connection connection = DriverManager.getConnection(DatabaseFiles.url(database));
+          Statement sql = connection.createStatement()) {
+        sql.executeUpdate("PRAGMA journal_mode=WAL; CREATE TABLE t(x)");
+      }
+      cluster.settle(node);
+
+      // A connection's own lock would not outlast Marmot's reads in the same process.
+      try (FileLocks connection = new FileLocks(database, false)) {
+        assertThat(connection.tryShared(FileLocks.Range.SHARED)).isTrue();
+        assertThatThrownBy(() -> restore(cluster, backup, PathScope.ALL))
+            .hasMessageContaining("has the database app.db open");
+      }
+      assertThat(restore(cluster, backup, PathScope.ALL)).containsExactly("remove app.db");
+    }
+  }
+
+  @Test
   void deposedPrimary_writesNothing() throws IOException {
     try (TestCluster cluster = new TestCluster(folder, 2, new Random(1))) {
       TestCluster.Node node = cluster.node(1);
@@ -120,15 +184,19 @@ final class LiveRestoreTest {
       throws IOException {
     DirectoryReplica primary = cluster.node(1).replica();
     try (BackupDifference difference = primary.compare(backup, scope)) {
-      Supplier<CompletableFuture<Boolean>> step = primary.restore(difference);
-      CompletableFuture<Boolean> done;
-      do {
-        done = step.get();
-        cluster.round();
-      } while (!done.join());
+      finish(cluster, primary.restore(difference));
       cluster.settle(cluster.node(1));
       return words(difference.summary());
     }
+  }
+
+  private static void finish(TestCluster cluster, Supplier<CompletableFuture<Boolean>> step)
+      throws IOException {
+    CompletableFuture<Boolean> done;
+    do {
+      done = step.get();
+      cluster.round();
+    } while (!done.join());
   }
 
   private static List<String> words(DataChanges changes) {

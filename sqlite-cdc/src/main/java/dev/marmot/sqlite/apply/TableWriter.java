@@ -67,6 +67,7 @@ public final class TableWriter implements AutoCloseable {
   private final Optional<DocumentHashes> documents;
   private final String encoding;
   private @Nullable TableRules rules;
+  private Consumer<List<SqliteValue>> written = key -> {};
 
   /**
    * @param mostBytes stored rows with more bytes are not read
@@ -120,6 +121,12 @@ public final class TableWriter implements AutoCloseable {
         .filter(UserTrigger::runsOnReplicas)
         .map(UserTrigger::event)
         .collect(Collectors.toSet());
+  }
+
+  /** Sets who is told the key of each row that is about to be written. */
+  TableWriter telling(Consumer<List<SqliteValue>> watcher) {
+    written = watcher;
+    return this;
   }
 
   public TableSchema schema() {
@@ -201,11 +208,14 @@ public final class TableWriter implements AutoCloseable {
   }
 
   public void delete(List<SqliteValue> key) throws SQLException {
+    written.accept(key);
     var unused = update(delete, key);
   }
 
   /** Gives a row another key, under which nothing is stored. */
   public void move(List<SqliteValue> from, List<SqliteValue> to) throws SQLException {
+    written.accept(from);
+    written.accept(to);
     StoredRow row = reindexes ? find(from) : null;
     if (row != null && row.whole()) {
       delete(from);
@@ -221,6 +231,7 @@ public final class TableWriter implements AutoCloseable {
    * @param held in the order of {@link #references}
    */
   void refer(List<SqliteValue> key, List<SqliteValue> held) throws SQLException {
+    written.accept(key);
     StoredRow row = reindexes ? find(key) : null;
     if (row != null && row.whole()) {
       delete(key);
@@ -258,6 +269,7 @@ public final class TableWriter implements AutoCloseable {
     if (image.key().contains(SqliteValue.Null.NULL)) {
       return new WriteResult.Refused("a key with a NULL identifies no row");
     }
+    mapping.key(image).ifPresent(written);
     StoredRow before = vacated;
     if (before == null && replaces) {
       List<SqliteValue> key = mapping.key(image).orElseThrow();
@@ -325,6 +337,7 @@ public final class TableWriter implements AutoCloseable {
       if (!Objects.equals(image.shape(), first)) { // quicker where it is the same object
         return false;
       }
+      key(image).ifPresent(written);
       values.addAll(upsert.given(image));
     }
     return tried(upsert.several, values, together).isEmpty();

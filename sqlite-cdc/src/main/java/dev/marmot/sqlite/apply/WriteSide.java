@@ -3,9 +3,11 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
@@ -17,10 +19,12 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
+import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
 import dev.marmot.sqlite.watch.OwnCommits;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +73,7 @@ public final class WriteSide implements AutoCloseable {
 
   private @Nullable OwnCommits ownCommits;
   private @Nullable RowWatcher watcher;
+  private @Nullable LaterWrites laterWrites;
   private @Nullable FormerRowWatcher formerRows;
   private @Nullable ContestedKeys contested;
   private @Nullable ContestedKeys contestedLater;
@@ -90,7 +95,8 @@ public final class WriteSide implements AutoCloseable {
             hooks,
             memory,
             (on, table, encoding) ->
-                new TableWriter(on, table, encoding, options.maxRowBytes(), triggers),
+                new TableWriter(on, table, encoding, options.maxRowBytes(), triggers)
+                    .telling(key -> applying(table, encoding, key)),
             replicating,
             options.schema().isPresent());
     this.images = new FittedImages(tracker, options);
@@ -156,6 +162,29 @@ public final class WriteSide implements AutoCloseable {
   /** Tells of each row from now on, for which it is read before and after it is written. */
   public void watch(@Nullable RowWatcher rows) {
     watcher = rows;
+  }
+
+  /** Notes the applications' writes from now on. Outside a transaction, like the next. */
+  public LaterWrites watchWrites(ReplicaState state) throws SQLException {
+    LaterWrites begun = new LaterWrites(state, newestSeq.number(0));
+    laterWrites = begun;
+    return begun;
+  }
+
+  /** Notes the last ones, and no more. */
+  public void endWatchingWrites() throws SQLException {
+    LaterWrites watching = laterWrites;
+    laterWrites = null;
+    if (watching != null) {
+      refresh();
+      watching.read(changeLog(), tables().schema());
+    }
+  }
+
+  private void applying(TableSchema table, String encoding, List<SqliteValue> key) {
+    if (laterWrites != null) {
+      laterWrites.applying(table, encoding, key);
+    }
   }
 
   /** Call for the application's file; nothing watches the commits of a copy. */
@@ -334,6 +363,9 @@ public final class WriteSide implements AutoCloseable {
       throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
+    if (laterWrites != null) {
+      laterWrites.read(changeLog(), tables().schema());
+    }
     // A schema that is not captured yet lacks the identities of renamed tables and columns.
     merging.begin(
         migration == null && tracker.isKnown() ? OptionalLong.of(newest) : OptionalLong.empty());
@@ -463,10 +495,14 @@ public final class WriteSide implements AutoCloseable {
     confirm.run();
     OwnCommits watched = ownCommits;
     long found = migration == null ? newestAtLock : -1;
+    long logged = laterWrites == null ? 0 : newestSeq.number(0);
     merging.commit(
         state,
         kept.keepsAway(),
         watched == null ? commit::update : () -> watched.commit(found, commit::update));
+    if (laterWrites != null) {
+      laterWrites.committed(state, logged);
+    }
     committedMigration = migration;
     migration = null;
     settings.committed();

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.backup;
 
 import dev.marmot.sqlite.backup.DeclaredObjects.Declared;
+import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
@@ -40,6 +41,8 @@ public final class BackupComparison {
   private final Connection connection;
   private final DatabaseSchema present;
   private final DatabaseSchema wanted;
+  private final DeclaredObjects declared;
+  private final DeclaredObjects declaredInBackup;
 
   /**
    * How one table differs. Immutable.
@@ -67,39 +70,93 @@ public final class BackupComparison {
     }
   }
 
-  private BackupComparison(Connection connection, DatabaseSchema present, DatabaseSchema wanted) {
-    this.connection = connection;
-    this.present = present;
-    this.wanted = wanted;
+  /** What is done with one state of the database. */
+  interface Use<T> {
+    T of(BackupComparison comparison) throws SQLException;
+  }
+
+  private BackupComparison(Connection live, Connection backup, TablePatterns excluded)
+      throws SQLException {
+    this.connection = live;
+    this.present = new SchemaReader(excluded).read(live);
+    this.wanted = new SchemaReader(excluded).read(backup);
+    this.declared = DeclaredObjects.read(live, excluded);
+    this.declaredInBackup = DeclaredObjects.read(backup, excluded);
   }
 
   /** The tables that differ, by name in any case. The database may be in use. */
   public static Map<String, Rows> of(Path database, SqliteSnapshot backup, TablePatterns excluded) {
+    return read(database, backup, excluded, BackupComparison::differing);
+  }
+
+  static <T> T read(Path database, SqliteSnapshot backup, TablePatterns excluded, Use<T> use) {
     try (Connection live = new DatabaseFile(database, LOCK_WAIT).connect();
         Connection from = backup.connect()) {
       try (Query attach = new Query(live, "ATTACH ?1 AS backup")) {
         attach.bind(1, backup.uri()).update();
       }
       Statements.execute(live, "BEGIN");
-      BackupComparison comparison =
-          new BackupComparison(
-              live, new SchemaReader(excluded).read(live), new SchemaReader(excluded).read(from));
-      Map<String, Declared> tables = new LinkedHashMap<>();
-      for (Connection file : List.of(live, from)) {
-        DeclaredObjects.read(file, excluded).groups().values().stream()
-            .map(group -> group.get(0))
-            .filter(object -> object.type().equals("table"))
-            .forEach(table -> tables.put(Sql.fold(table.name()), table));
-      }
-      Map<String, Rows> differing = new TreeMap<>((a, b) -> Sql.fold(a).compareTo(Sql.fold(b)));
-      for (Declared table : tables.values()) {
-        differing.put(table.name(), comparison.of(table));
-      }
-      differing.values().removeIf(rows -> rows.count() == 0);
-      return differing;
+      return use.of(new BackupComparison(live, from, excluded));
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("compare the rows with " + backup.path(), e);
     }
+  }
+
+  private Map<String, Rows> differing() throws SQLException {
+    Map<String, Declared> tables = new LinkedHashMap<>();
+    for (DeclaredObjects file : List.of(declared, declaredInBackup)) {
+      file.groups().values().stream()
+          .map(group -> group.get(0))
+          .filter(object -> object.type().equals("table"))
+          .forEach(table -> tables.put(Sql.fold(table.name()), table));
+    }
+    Map<String, Rows> differing = new TreeMap<>((a, b) -> Sql.fold(a).compareTo(Sql.fold(b)));
+    for (Declared table : tables.values()) {
+      differing.put(table.name(), of(table));
+    }
+    differing.values().removeIf(rows -> rows.count() == 0);
+    return differing;
+  }
+
+  /** Whether a table has the same definition as at another time. */
+  boolean isDeclaredAs(String name, DeclaredObjects then) {
+    return declared.group(name).stream().findFirst().equals(then.group(name).stream().findFirst());
+  }
+
+  /**
+   * Counts the differing rows that were not written later. Any write of its table explains a row
+   * without a key, and any write at all explains a search index, which triggers can maintain.
+   */
+  long unexplained(Declared table, LaterWrites later) throws SQLException {
+    boolean derived = table.isVirtual() && !present.documents().containsKey(table.name());
+    if (derived ? !later.any() : !later.hasTable(table.name())) {
+      return of(table).count();
+    }
+    Optional<TableSchema> keyed = wanted.table(table.name()).filter(this::hasSameKey);
+    if (keyed.isEmpty()) {
+      return 0;
+    }
+    TableSchema schema = keyed.get();
+    List<String> names = RowReader.keyNames(schema);
+    String sql =
+        """
+        SELECT %2$s FROM backup.%1$s s WHERE %3$s AND NOT EXISTS(SELECT 1 FROM main.%1$s m WHERE %4$s)
+        UNION ALL
+        SELECT %2$s FROM main.%1$s m WHERE %3$s AND NOT EXISTS(SELECT 1 FROM backup.%1$s s WHERE %5$s)"""
+            .formatted(
+                Sql.quote(table.name()),
+                names.stream().map(Sql::quote).collect(Collectors.joining(",")),
+                NullKeys.absent(schema),
+                sameRow(sameKey(schema), commonColumns(table.name())),
+                sameKey(schema));
+    long[] count = {0};
+    try (Query keys = new Query(connection, sql)) {
+      keys.forEach(
+          row ->
+              count[0] +=
+                  later.hasRow(schema, present.encoding(), row.values(0, names.size())) ? 0 : 1);
+    }
+    return count[0];
   }
 
   /** A table that cannot be read here, as without the application's collation, may differ. */
@@ -116,29 +173,49 @@ public final class BackupComparison {
 
   private Rows ofTable(String table) throws SQLException {
     Optional<TableSchema> theirs = wanted.table(table);
-    Optional<TableSchema> ours = present.table(table);
     List<String> columns = commonColumns(table);
     if (theirs.isEmpty()) {
       return withoutKey(table, columns, "1");
     }
     TableSchema schema = theirs.get();
     String keyed = NullKeys.absent(schema);
-    if (ours.filter(it -> it.keyKind() == schema.keyKind() && it.key().equals(schema.key()))
-        .isEmpty()) {
+    if (!hasSameKey(schema)) {
       String largest =
           "SELECT max(%s) FROM backup.%s s WHERE %s"
               .formatted(bytes(schema), Sql.quote(table), keyed);
       return withoutKey(table, columns, "1")
           .plus(new Rows(0, 0, 0, Statements.number(connection, largest), false));
     }
+    Rows rows = byKey(table, columns, sameKey(schema), keyed, bytes(schema));
+    return keyed.equals("1") ? rows : rows.plus(withoutKey(table, columns, "NOT " + keyed));
+  }
+
+  private boolean hasSameKey(TableSchema theirs) {
+    return present
+        .table(theirs.name())
+        .filter(ours -> ours.keyKind() == theirs.keyKind() && ours.key().equals(theirs.key()))
+        .isPresent();
+  }
+
+  /** In the conditions, m is a row of the database and s one of the backup. */
+  private static String sameKey(TableSchema schema) {
     List<String> names = RowReader.keyNames(schema);
     List<String> key = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
       String collation = schema.key().isEmpty() ? "BINARY" : schema.key().get(i).collation();
       key.add("m.%1$s COLLATE %2$s=s.%1$s".formatted(Sql.quote(names.get(i)), collation));
     }
-    Rows rows = byKey(table, columns, String.join(" AND ", key), keyed, bytes(schema));
-    return keyed.equals("1") ? rows : rows.plus(withoutKey(table, columns, "NOT " + keyed));
+    return String.join(" AND ", key);
+  }
+
+  private static String sameRow(String sameKey, List<String> columns) {
+    List<String> same = new ArrayList<>(List.of(sameKey));
+    columns.forEach(
+        column ->
+            same.add(
+                "(+m.%1$s COLLATE BINARY IS +s.%1$s AND typeof(m.%1$s)=typeof(s.%1$s))"
+                    .formatted(column)));
+    return Sql.balanced(same, "AND");
   }
 
   private static String bytes(TableSchema table) {
@@ -155,20 +232,13 @@ public final class BackupComparison {
         "+");
   }
 
-  /** In the conditions, m is a row of the database and s one of the backup. */
   private Rows byKey(String table, List<String> columns, String sameKey, String which, String bytes)
       throws SQLException {
-    List<String> same = new ArrayList<>(List.of(sameKey));
-    columns.forEach(
-        column ->
-            same.add(
-                "(+m.%1$s COLLATE BINARY IS +s.%1$s AND typeof(m.%1$s)=typeof(s.%1$s))"
-                    .formatted(column)));
     String sql =
         """
         SELECT count(*), count(*) FILTER (WHERE EXISTS(SELECT 1 FROM main.%1$s m WHERE %2$s)), max(%5$s)
         FROM backup.%1$s s WHERE %4$s AND NOT EXISTS(SELECT 1 FROM main.%1$s m WHERE %3$s)"""
-            .formatted(Sql.quote(table), sameKey, Sql.balanced(same, "AND"), which, bytes);
+            .formatted(Sql.quote(table), sameKey, sameRow(sameKey, columns), which, bytes);
     long surplus = count("main", table, which) - count("backup", table, which);
     List<Rows> found = new ArrayList<>();
     try (Query query = new Query(connection, sql)) {

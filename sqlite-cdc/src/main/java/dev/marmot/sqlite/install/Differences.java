@@ -111,25 +111,7 @@ final class Differences implements AutoCloseable {
     Statements.execute(connection, "BEGIN");
     boolean done = false;
     try {
-      // Without identities, an image of the snapshot would lose the values of renamed columns.
-      DatabaseSchema identified =
-          side.schema()
-              .map(known -> IdentifiedTables.of(snapshotSchema, known))
-              .orElse(snapshotSchema);
-      for (TableSchema theirs : identified.all()) {
-        snapshotTables.put(Sql.fold(theirs.name()), theirs);
-        find(theirs, side);
-      }
-      Statements.execute(
-          connection,
-          "CREATE TABLE "
-              + MISSING_CONFLICTS
-              + " AS SELECT id FROM "
-              + DifferenceSql.SNAPSHOT
-              + ".__marmot_conflict WHERE "
-              + Sql.notIn(
-                  ConflictKeys.IDENTITY,
-                  "SELECT " + ConflictKeys.IDENTITY + " FROM main.__marmot_conflict"));
+      compare(side);
       Statements.execute(connection, "COMMIT");
       done = true;
     } finally {
@@ -137,6 +119,34 @@ final class Differences implements AutoCloseable {
         Statements.execute(connection, "ROLLBACK");
       }
     }
+  }
+
+  /** Compares them again in the open write transaction. */
+  void findLocked(WriteSide side) throws SQLException {
+    drop();
+    compare(side);
+  }
+
+  private void compare(WriteSide side) throws SQLException {
+    // Without identities, an image of the snapshot would lose the values of renamed columns.
+    DatabaseSchema identified =
+        side.schema()
+            .map(known -> IdentifiedTables.of(snapshotSchema, known))
+            .orElse(snapshotSchema);
+    for (TableSchema theirs : identified.all()) {
+      snapshotTables.put(Sql.fold(theirs.name()), theirs);
+      find(theirs, side);
+    }
+    Statements.execute(
+        connection,
+        "CREATE TABLE "
+            + MISSING_CONFLICTS
+            + " AS SELECT id FROM "
+            + DifferenceSql.SNAPSHOT
+            + ".__marmot_conflict WHERE "
+            + Sql.notIn(
+                ConflictKeys.IDENTITY,
+                "SELECT " + ConflictKeys.IDENTITY + " FROM main.__marmot_conflict"));
   }
 
   private void find(TableSchema theirs, WriteSide side) throws SQLException {

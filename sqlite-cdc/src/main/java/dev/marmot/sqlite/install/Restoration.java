@@ -4,6 +4,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
+import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
@@ -13,6 +14,7 @@ import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -58,9 +60,11 @@ public final class Restoration {
   public Map<String, Long> run(SqliteSnapshot copy, ReplicaState state, Mode mode)
       throws SQLException {
     try (Differences differences = Differences.open(side.connection(), copy, excluded)) {
+      boolean locked = false;
       while (true) {
         side.refresh();
         DatabaseSchema schema = side.tables().schema();
+        long logged = ChangeLog.newest(side.connection());
         differences.find(side);
         if (mode == Mode.COUNT) {
           return count(differences);
@@ -69,10 +73,16 @@ public final class Restoration {
         try (SqliteTransaction transaction = new SqliteTransaction(side, state, publish)) {
           transaction.begin();
           if (side.tables().schema().equals(schema)) {
-            transaction.run("restore the rows", () -> replace(differences, mode));
-            Map<String, Long> counts = count(differences);
-            transaction.commit();
-            return counts;
+            if (locked) {
+              transaction.run("compare the rows", () -> differences.findLocked(side));
+            }
+            boolean outdated = !locked && ChangeLog.newest(side.connection()) != logged;
+            if (transaction.get("restore the rows", () -> replace(differences, mode, outdated))) {
+              Map<String, Long> counts = count(differences);
+              transaction.commit();
+              return counts;
+            }
+            locked = true;
           }
         }
       }
@@ -92,7 +102,13 @@ public final class Restoration {
     }
   }
 
-  private void replace(Differences differences, Mode mode) throws SQLException {
+  /**
+   * Returns false if a row does not fit, and may collide with one that the comparison has not seen.
+   *
+   * @param outdated whether the application has written since the comparison
+   */
+  private boolean replace(Differences differences, Mode mode, boolean outdated)
+      throws SQLException {
     for (TableDifference difference : differences.tables()) {
       TableWriter table = side.tables().named(difference.live().name());
       if (table != null) {
@@ -103,14 +119,19 @@ public final class Restoration {
       }
     }
     side.logWrites();
+    AtomicBoolean collided = new AtomicBoolean();
     for (TableDifference difference : differences.tables()) {
       difference.applyLogged(
           (key, reason) -> {
-            throw new SqliteReplicationException(
-                "cannot restore a row of table %s: %s; nothing was changed"
-                    .formatted(difference.live().name(), reason),
-                null);
+            if (!outdated) {
+              throw new SqliteReplicationException(
+                  "cannot restore a row of table %s: %s; nothing was changed"
+                      .formatted(difference.live().name(), reason),
+                  null);
+            }
+            collided.set(true);
           });
     }
+    return !collided.get();
   }
 }

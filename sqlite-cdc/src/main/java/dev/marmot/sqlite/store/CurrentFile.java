@@ -5,6 +5,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.DatabaseFileException;
@@ -218,6 +219,14 @@ final class CurrentFile implements AutoCloseable {
                 .use(
                     "install the snapshot",
                     () -> sides().install(from, get().staging(), options, this::begin, removing)));
+  }
+
+  LaterWrites watchWrites() {
+    move();
+    sides().awaitSchema();
+    return sides()
+        .watch()
+        .use("watch writes", () -> sides().write().watchWrites(sides().memory().state()));
   }
 
   Map<String, Long> restore(SqliteSnapshot copy, Restoration.Mode mode) {

@@ -20,6 +20,7 @@ import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.apply.SqliteTransaction;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CommitWatch;
@@ -214,6 +215,16 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** The same, with a choice about the replaced rows. */
   public Map<String, Long> restore(SqliteSnapshot copy, Restoration.Mode mode) {
     return file.restore(copy, mode);
+  }
+
+  /** Notes what applications write from now on. On the applier's thread, like the next. */
+  public LaterWrites watchWrites() {
+    return file.watchWrites();
+  }
+
+  /** Afterwards that has all commits so far, and gets no more. */
+  public void endWatchingWrites() {
+    sides().watch().run("read the change log", sides().write()::endWatchingWrites);
   }
 
   @Override

@@ -13,11 +13,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -84,6 +87,68 @@ class RestoreCommandTest extends WithNodes {
     assertThat(marmot(1, "verify")).startsWith("0");
     badInput_changesNothing();
     expect(good, "bad input");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"all", "primary"})
+  void besideAnApplication_onlyAnUnexplainedDifferenceFails(String writers) throws Exception {
+    write("1", SCHEMA);
+    write("2", SCHEMA);
+    start(Map.of("writers", writers), "1", "2");
+    if (writers.equals("primary")) {
+      succeed(1, "primary move 1");
+    }
+    write("1", FILL);
+    succeed(1, "snapshot save DIR/backup");
+    String visit =
+        """
+        INSERT INTO author(name) VALUES(random()); INSERT INTO post(author) VALUES(last_insert_rowid());
+        UPDATE author SET posts=posts+1 WHERE id=abs(random())%100; REPLACE INTO author(name) VALUES('a150');
+        INSERT INTO log VALUES(2); INSERT INTO search VALUES('more tea')""";
+    String behindTheTriggers =
+        """
+        CREATE TEMP TABLE logged AS SELECT max(seq) AS seq FROM __marmot_change_log;
+        UPDATE post SET body=random() WHERE id=(SELECT min(id) FROM post WHERE author=200);
+        DELETE FROM __marmot_change_log WHERE seq>(SELECT seq FROM logged)""";
+    AtomicBoolean ended = new AtomicBoolean();
+    List<CompletableFuture<Void>> applications =
+        new ArrayList<>(List.of(repeat("1", visit, ended)));
+    if (writers.equals("all")) {
+      applications.add(repeat("2", visit, ended));
+    }
+    try {
+      write("1", "DELETE FROM post WHERE author<100; DELETE FROM log; DELETE FROM search");
+      for (String source : List.of("DIR/backup", "--undo", "DIR/backup")) {
+        assertThat(marmot(1, "restore --yes " + source)).startsWith("0");
+      }
+      applications.add(repeat("1", behindTheTriggers, ended));
+      // That write may miss the moments between a restore and its comparison.
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(marmot(1, "restore --yes DIR/backup"))
+                      .startsWith("1")
+                      .contains("backup in table post, and no later write explains that"));
+    } finally {
+      ended.set(true);
+    }
+    applications.forEach(CompletableFuture::join);
+  }
+
+  private CompletableFuture<Void> repeat(String file, String sql, AtomicBoolean ended) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try {
+            while (!ended.get()) {
+              write(file, "BEGIN IMMEDIATE;" + sql + "; COMMIT");
+              Thread.sleep(5);
+            }
+          } catch (SQLException | InterruptedException e) {
+            throw new IllegalStateException(e);
+          }
+        },
+        task -> new Thread(task).start());
   }
 
   private void badInput_changesNothing() throws IOException {

@@ -52,7 +52,7 @@ final class ClusterRestore {
   private final RestoreReply.Builder reply = RestoreReply.newBuilder();
   private RestoreState state;
   private boolean alone;
-  private List<String> differing = List.of();
+  private Restorable.Differences differences = new Restorable.Differences(List.of(), List.of());
 
   /**
    * @param state as it was when the data was compared
@@ -108,18 +108,28 @@ final class ClusterRestore {
     if (!node.maintenance().refuses() && !node.applications().awaitHealthy()) {
       reply.addWarnings("the application is not healthy yet; see `marmot app logs`");
     }
-    if (!differing.isEmpty()) {
-      String where = "the data differs from the backup in " + String.join(", ", differing);
-      if (alone) {
-        throw new ControlException(
-            Kind.FAILED,
-            "the restore has ended, but %s; stop whatever else writes there and repeat the command, or run `marmot restore --undo`"
-                .formatted(where));
-      }
-      reply.addWarnings(
-          where + "; unless your application has written there meanwhile, repeat the command");
-    }
+    reportDifferences();
     return reply.addAllWarnings(node.maintenance().warnings()).build();
+  }
+
+  private void reportDifferences() {
+    String undoing = undo ? "" : ", or run `marmot restore --undo`";
+    String written = String.join(", ", differences.explained());
+    if (!differences.unexplained().isEmpty()) {
+      throw new ControlException(
+          Kind.FAILED,
+          "the restore has ended, but the data differs from the backup in %s, and no later write explains that; stop the application and repeat the command%s"
+              .formatted(String.join(", ", differences.unexplained()), undoing));
+    } else if (!written.isEmpty() && alone) {
+      throw new ControlException(
+          Kind.FAILED,
+          "the restore has ended, but the data differs from the backup in %s; stop whatever else writes there and repeat the command%s"
+              .formatted(written, undoing));
+    } else if (!written.isEmpty()) {
+      reply.addWarnings(
+          "the application has written to %s during the restore, and those writes stay"
+              .formatted(written));
+    }
   }
 
   private long change(Path scratch, boolean acknowledges) throws IOException, InterruptedException {
@@ -146,7 +156,15 @@ final class ClusterRestore {
                 .addAllPaths(staged.paths()));
     task.step("restoring");
     alone = servers.values().stream().noneMatch(it -> it.getState().isEmpty());
-    node.data().apply(preview, alone, task);
+    try (Restorable.Written written = node.data().apply(preview, alone, task)) {
+      long position = replicate(receipt);
+      task.step("comparing the result with the backup");
+      differences = written.check();
+      return position;
+    }
+  }
+
+  private long replicate(WriteAccess.Receipt receipt) {
     task.step("replicating the restored data");
     long position = task.await(receipt.confirm());
     reply.addAllWarnings(
@@ -156,8 +174,6 @@ final class ClusterRestore {
                         node.applications().reports().keySet(),
                         other -> PeerCalls.await(node.raft(), other, position, STANDBYS))
                     .keySet()));
-    task.step("comparing the result with the backup");
-    differing = node.data().check(preview);
     return position;
   }
 

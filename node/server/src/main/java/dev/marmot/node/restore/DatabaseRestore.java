@@ -5,24 +5,19 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.BackupSource;
 import dev.marmot.proto.v1.DataChanges;
-import dev.marmot.sqlite.backup.BackupComparison;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.backup.RestoredIndexes;
-import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.backup.SnapshotFile;
 import dev.marmot.sqlite.backup.SnapshotInfo;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.install.Restoration;
-import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -130,39 +125,23 @@ public record DatabaseRestore(
   }
 
   @Override
-  public void apply(Preview preview, boolean alone, LongWork.Task task) {
-
-    SqliteSnapshot backup = SqliteSnapshot.ofCopy(preview.staged().file());
-    RowWriter writer = new RowWriter(database, store, store.options().schema().isPresent());
+  public Written apply(Preview preview, boolean alone, LongWork.Task task) {
+    WrittenRows written = new WrittenRows(this, preview, task);
     Restoration.Mode mode = alone ? Restoration.Mode.REPLACE : Restoration.Mode.KEEP_REPLACED;
-    Runnable write = () -> writer.write(backup, mode);
-    replicator.between(write).toCompletableFuture().join();
-    if (!preview.indexes().isEmpty()) {
-      // Other nodes derive an index only when it is new to them, and from the rows that they have
-      // then.
-      task.await(replicator.flush().toCompletableFuture());
-      RestoredIndexes.drop(database, preview.indexes());
-      task.await(replicator.flush().toCompletableFuture());
-      replicator.between(write).toCompletableFuture().join();
+    try {
+      written.write(mode);
+      if (!preview.indexes().isEmpty()) {
+        // Other nodes derive an index only when it is new to them, and from the rows that they have
+        // then.
+        task.await(replicator.flush().toCompletableFuture());
+        RestoredIndexes.drop(database, preview.indexes());
+        task.await(replicator.flush().toCompletableFuture());
+        written.write(mode);
+      }
+      return written;
+    } catch (RuntimeException e) {
+      written.close();
+      throw e;
     }
-  }
-
-  @Override
-  public List<String> check(Preview preview) {
-    SqliteSnapshot backup = SqliteSnapshot.ofCopy(preview.staged().file());
-    TablePatterns excluded = store.options().excluded();
-    List<String> differing = new ArrayList<>();
-    BackupComparison.of(database, backup, excluded)
-        .forEach(
-            (table, rows) -> {
-              if (rows.count() > preview.leftOut().getOrDefault(Sql.fold(table), 0L)) {
-                differing.add("table " + table);
-              }
-            });
-    if (store.options().schema().isPresent()
-        && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
-      differing.add("the schema");
-    }
-    return differing;
   }
 }

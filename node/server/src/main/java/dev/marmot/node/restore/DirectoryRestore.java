@@ -4,6 +4,7 @@ import dev.marmot.directory.BackupDifference;
 import dev.marmot.directory.BackupFile;
 import dev.marmot.directory.DirectoryReplica;
 import dev.marmot.directory.PathScope;
+import dev.marmot.directory.RestoredFiles;
 import dev.marmot.node.directory.DirectoryBackups;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.BackupSource;
@@ -84,15 +85,9 @@ public record DirectoryRestore(DirectoryReplica replica, Path root) implements R
   }
 
   @Override
-  public List<String> check(Preview preview) throws IOException {
-    try (BackupDifference difference = difference(preview.staged())) {
-      return difference.differingContent();
-    }
-  }
-
-  @Override
-  public void apply(Preview preview, boolean alone, LongWork.Task task) throws IOException {
-    try (BackupDifference difference = difference(preview.staged())) {
+  public Written apply(Preview preview, boolean alone, LongWork.Task task) throws IOException {
+    BackupDifference difference = difference(preview.staged());
+    try {
       Supplier<CompletableFuture<Boolean>> step = replica.restore(difference);
       long confirmed = 0;
       while (!step.get().join()) {
@@ -102,6 +97,26 @@ public record DirectoryRestore(DirectoryReplica replica, Path root) implements R
           task.await(replica.flush());
         }
       }
+      return new WrittenFiles(this, preview.staged(), difference);
+    } catch (RuntimeException e) {
+      difference.close();
+      throw e;
+    }
+  }
+
+  private record WrittenFiles(DirectoryRestore target, Staged staged, BackupDifference restored)
+      implements Written {
+    @Override
+    public Differences check() throws IOException {
+      try (BackupDifference now = target.difference(staged)) {
+        RestoredFiles.Differing paths = target.replica.check(restored, now).join();
+        return new Differences(paths.explained(), paths.unexplained());
+      }
+    }
+
+    @Override
+    public void close() {
+      restored.close();
     }
   }
 }

@@ -121,8 +121,9 @@ final class Rehearsal {
   /** Returns what still differs. */
   private Map<String, Rows> write(Path copy, SqliteSnapshot backup) {
     try (SqliteReplicaStore store = open(copy)) {
-      new RowWriter(copy, store, options.schema().isPresent())
-          .write(backup, Restoration.Mode.REPLACE);
+      var unused =
+          new RowWriter(copy, store, options.schema().isPresent())
+              .write(backup, Restoration.Mode.REPLACE);
     }
     return differences(copy, backup);
   }

@@ -63,8 +63,21 @@ public interface Restorable {
    *
    * @param alone whether all applications are known to be stopped
    */
-  void apply(Preview preview, boolean alone, LongWork.Task task) throws IOException;
+  Written apply(Preview preview, boolean alone, LongWork.Task task) throws IOException;
 
-  /** The tables or paths that differ from the backup, other than the preview has said. */
-  List<String> check(Preview preview) throws IOException;
+  /** A backup that has been written, and what applications write until it is checked. */
+  interface Written extends AutoCloseable {
+    /** Call once, when it has replicated. */
+    Differences check() throws IOException;
+
+    @Override
+    void close();
+  }
+
+  /**
+   * The tables or paths that differ from the backup, other than the preview has said. Immutable.
+   *
+   * @param explained those in which later writes explain all differences
+   */
+  record Differences(List<String> explained, List<String> unexplained) {}
 }

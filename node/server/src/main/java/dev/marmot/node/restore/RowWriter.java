@@ -1,5 +1,6 @@
 package dev.marmot.node.restore;
 
+import dev.marmot.sqlite.backup.RestoreCheck;
 import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -15,15 +16,17 @@ import java.util.Map;
  * @param withSchema false where each node keeps its own schema
  */
 record RowWriter(Path database, SqliteReplicaStore store, boolean withSchema) {
-  /** On the thread that owns the store. */
-  void write(SqliteSnapshot backup, Restoration.Mode mode) {
+  /** On the thread that owns the store, which then watches the later writes. */
+  RestoreCheck write(SqliteSnapshot backup, Restoration.Mode mode) {
     TablePatterns excluded = store.options().excluded();
     if (withSchema && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
       Map<String, Long> differing = new HashMap<>(store.restore(backup, true));
       differing.values().removeIf(rows -> rows == 0);
       SchemaRestore.runWithRows(database, backup, excluded, differing.keySet());
     }
+    RestoreCheck check = new RestoreCheck(database, backup, excluded, store.watchWrites());
     var unused = store.restore(backup, mode);
     SchemaRestore.raiseSequences(database, backup);
+    return check;
   }
 }
