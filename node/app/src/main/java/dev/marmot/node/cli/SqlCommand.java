@@ -1,5 +1,7 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.text.Escapes;
 import dev.marmot.node.text.TextFiles;
 import dev.marmot.sqlite.shell.SqlShell;
@@ -61,10 +63,9 @@ final class SqlCommand implements Callable<Integer> {
         shell.run(TextFiles.withoutUtf16(System.in), "standard input");
       }
       if (shell.rollBack()) {
-        environment
-            .err()
-            .println(
-                "warning: the input ended without COMMIT, so its open transaction is rolled back");
+        throw new ControlException(
+            Kind.FAILED,
+            "the input ended without COMMIT, so its open transaction is rolled back; end it with COMMIT or ROLLBACK");
       }
     }
     return ExitCode.OK.number();

@@ -73,7 +73,7 @@ class WrittenInputTest {
 
   @Test
   void sql_warnsOfAnOpenTransaction() {
-    assertThat(marmot(0, "sql", database, "BEGIN", "DROP TABLE a")).contains("without COMMIT");
+    assertThat(marmot(1, "sql", database, "BEGIN", "DROP TABLE a")).contains("without COMMIT");
   }
 
   @Test
