@@ -45,6 +45,16 @@ final class ArgumentBytes {
     }
   }
 
+  /** For an argument of another program, to which Java cannot pass such bytes. */
+  static void requireText(String argument) {
+    if (argument.contains(LOST)) {
+      throw new ControlException(
+          Kind.INVALID,
+          "cannot pass an argument on: it has bytes that are not %s; put the command into a script"
+              .formatted(LOCALE));
+    }
+  }
+
   /** The argument as UTF-8, or as it was given if the locale could not decode it. */
   static byte[] of(String argument) throws IOException {
     if (!argument.contains(LOST)) {

@@ -3,13 +3,19 @@ package dev.marmot.node.cli;
 import dev.marmot.node.units.Booleans;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 
 /** Marmot 0.3's way of writing options, brought into the usual one. Stateless. */
 final class Arguments {
@@ -47,35 +53,86 @@ final class Arguments {
                         && Booleans.isTrue(argument.substring("--json=".length()))));
   }
 
+  /** With {@code run} before the first option when no command is given. */
+  static String[] withCommand(String... given) {
+    List<String> words = Stream.of(given).map(Arguments::withTwoDashes).toList();
+    int first = behindGeneral(words);
+    boolean lacking =
+        first == words.size()
+            ? first > 0
+            : words.get(first).startsWith("-") && !ABOUT.contains(words.get(first));
+    return Stream.concat(lacking ? Stream.of("run") : Stream.empty(), Stream.of(given))
+        .toArray(String[]::new);
+  }
+
+  private static String withTwoDashes(String word) {
+    return LONG_WITH_ONE_DASH.matcher(word).matches() ? "-" + word : word;
+  }
+
   /**
-   * Two dashes before every long option, {@code run} before the first when no command is given, and
-   * no file taken for the value of a flag before it.
+   * Gives each long option two dashes, and keeps all else from being read as an option: a value
+   * with a dash joins its option, and a tool's words follow {@code --}. The parser must then allow
+   * options as values.
+   *
+   * @throws ParameterException if another option stands in place of a value
+   */
+  static String[] separate(CommandLine marmot, String... given) {
+    Deque<String> rest = new ArrayDeque<>(List.of(given));
+    List<String> words = new ArrayList<>();
+    CommandLine command = marmot;
+    while (!rest.isEmpty() && !rest.getFirst().equals("--")) {
+      if (command.isStopAtPositional() && !rest.getFirst().startsWith("-")) {
+        words.add("--");
+        break;
+      }
+      String word = withTwoDashes(rest.removeFirst());
+      words.addAll(withValue(command, word, rest));
+      command = command.getSubcommands().getOrDefault(word, command);
+    }
+    words.addAll(rest);
+    return words.toArray(String[]::new);
+  }
+
+  /** Takes the value from the rest, if the word is an option that has one. */
+  private static List<String> withValue(CommandLine command, String word, Deque<String> rest) {
+    Map<String, OptionSpec> options = command.getCommandSpec().optionsMap();
+    OptionSpec option = options.get(word);
+    if (option == null || option.arity().max() == 0 || rest.isEmpty()) {
+      return List.of(word);
+    }
+    String next = rest.getFirst();
+    boolean optional = option.arity().min() == 0;
+    if (!next.startsWith("-")) {
+      return optional && !next.matches("(?i)true|false")
+          ? List.of(word)
+          : List.of(word, rest.removeFirst());
+    } else if (optional) {
+      return List.of(word + "=" + option.fallbackValue());
+    } else if (next.equals("--") || options.containsKey(withTwoDashes(next).split("=", 2)[0])) {
+      throw new ParameterException(
+          command,
+          "Expected parameter for option '%1$s' but found '%2$s'; if that is its value, write %1$s=%2$s"
+              .formatted(word, next));
+    }
+    return List.of(word + "=" + rest.removeFirst());
+  }
+
+  /**
+   * No file is taken for the value of a flag before it, and no SQL for an option.
    *
    * @param flags of {@code run}: they take a value, but only one that says yes or no
    */
   static String[] normalize(Set<String> flags, String... given) {
-    List<String> arguments = new ArrayList<>();
-    boolean options = true;
-    for (String argument : given) {
-      options = options && !argument.equals("--");
-      boolean oneDash = options && LONG_WITH_ONE_DASH.matcher(argument).matches();
-      arguments.add(oneDash ? "-" + argument : argument);
-    }
+    List<String> all = new ArrayList<>(List.of(given));
+    List<String> arguments = all.subList(0, all.contains("--") ? all.indexOf("--") : all.size());
     int first = behindGeneral(arguments);
-    boolean onlyGeneral = first == arguments.size();
-    if (!arguments.isEmpty()
-        && (onlyGeneral || arguments.get(first).startsWith("-"))
-        && (onlyGeneral || !ABOUT.contains(arguments.get(first)))) {
-      arguments.add(0, "run");
-      first = 0;
-    }
     if (first < arguments.size() && arguments.get(first).equals("run")) {
       separateFlags(flags, arguments);
     }
     if (first < arguments.size() && arguments.get(first).equals("sql")) {
       arguments.replaceAll(word -> SQL_COMMENT.matcher(word).matches() ? " " + word : word);
     }
-    return arguments.toArray(String[]::new);
+    return all.toArray(String[]::new);
   }
 
   /** A database file may be called {@code on} or {@code no}. */

@@ -103,25 +103,32 @@ public final class Main implements Runnable {
     Security.setProperty("networkaddress.cache.ttl", "2");
     Security.setProperty("networkaddress.cache.negative.ttl", "1");
 
+    ChildProcesses children = ChildProcesses.endAtExit(args);
     Environment environment =
         new Environment(
             SafeWriter.of(System.out, Terminal.isStandardOutput(System.getenv())),
             SafeWriter.of(System.err, true),
             System.getenv(),
-            Node::start,
+            (config, progress) -> {
+              children.leaveToNode();
+              return Node.start(config, progress);
+            },
             Node::cleanup);
     System.exit(run(environment, args));
   }
 
   static int run(Environment environment, String... args) {
-    Set<String> flags = RunSpec.flags();
-    String[] words = Arguments.normalize(flags, args);
-    return new Main()
-        .commandLine(
-            Arguments.cluster(words)
-                .map(name -> environment.with(InstalledNode.CLUSTER, name))
-                .orElse(environment),
-            words)
+    String[] given = Arguments.withCommand(args);
+    CommandLine line = new Main().commandLine(environment, given);
+    String[] words;
+    try {
+      words = Arguments.normalize(RunSpec.flags(), Arguments.separate(line, given));
+    } catch (ParameterException e) {
+      return wrongUsage(e, given);
+    }
+    return Arguments.cluster(words)
+        .map(name -> new Main().commandLine(environment.with(InstalledNode.CLUSTER, name), words))
+        .orElse(line)
         .execute(words);
   }
 
@@ -139,6 +146,9 @@ public final class Main implements Runnable {
     line.setOut(SafeWriter.of(environment.out()).unescaped()); // until help is ruled out
     line.setErr(environment.err());
     line.setCaseInsensitiveEnumValuesAllowed(true);
+    line.setExpandAtFiles(false);
+    line.setAllowSubcommandsAsOptionParameters(true);
+    line.setAllowOptionsAsOptionParameters(true); // Arguments.separate finds a forgotten value
     line.setParameterExceptionHandler(Main::wrongUsage);
     line.setExecutionExceptionHandler(this::failed);
     line.setExecutionStrategy(parsed -> execute(environment, parsed));

@@ -3,16 +3,12 @@ package dev.marmot.node.cli;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.PaneClient;
-import dev.marmot.node.exec.ApplicationCommand;
+import dev.marmot.node.exec.ForegroundTool;
 import dev.marmot.proto.v1.PositionRequest;
 import dev.marmot.proto.v1.SpreadKeysRequest;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +64,25 @@ final class MigrateCommand extends PaneCommand {
   @Override
   ExitCode run() throws InterruptedException {
     Duration wait = Numbers.duration("timeout", timeout);
-    PaneClient node = node();
+    command.forEach(ArgumentBytes::requireText);
+    ForegroundTool.Outcome outcome = migrate(node(), wait);
+    if (outcome.signal().isPresent()) {
+      ForegroundTool.Signal signal = outcome.signal().get();
+      note(
+          "marmot migrate: interrupted by SIG%s; %s has exited with code %d, so check how far it has come"
+              .formatted(signal, command.get(0), outcome.exitCode()));
+      Runtime.getRuntime().exit(signal.exitCode());
+    } else if (outcome.exitCode() != 0) {
+      throw new ControlException(
+          Kind.FAILED,
+          "%s has exited with code %d; see its output"
+              .formatted(command.get(0), outcome.exitCode()));
+    }
+    return ExitCode.OK;
+  }
+
+  private ForegroundTool.Outcome migrate(PaneClient node, Duration wait)
+      throws InterruptedException {
     List<String> problems = spread(node, LEASE_SECONDS);
     ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
     boolean inUse = false;
@@ -85,15 +99,18 @@ final class MigrateCommand extends PaneCommand {
               () -> renew(node), RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
       synchronise(node, wait, problems.isEmpty());
       inUse = true;
-      int code = runTool();
+      ForegroundTool.Outcome outcome =
+          new ForegroundTool()
+              .run(
+                  command,
+                  variables.getOrDefault("MARMOT_UMASK", ""),
+                  signal ->
+                      note(
+                          "passed SIG%s on; waiting for %s to exit"
+                              .formatted(signal, command.get(0))));
       awaitResult(node, wait, problems.isEmpty());
       inUse = false;
-      if (code != 0) {
-        throw new ControlException(
-            Kind.FAILED,
-            "%s has exited with code %d; see its output".formatted(command.get(0), code));
-      }
-      return ExitCode.OK;
+      return outcome;
     } finally {
       renewals.shutdown();
       if (renewals.awaitTermination(LEASE_SECONDS, TimeUnit.SECONDS) && !inUse) {
@@ -131,25 +148,6 @@ final class MigrateCommand extends PaneCommand {
     } catch (ControlException e) {
       throw new ControlException(
           Kind.UNKNOWN_OUTCOME, "the tool has run, but Marmot " + e.getMessage(), e);
-    }
-  }
-
-  /** The tool gets back what the launcher has changed: the umask, PATH and other variables. */
-  private int runTool() throws InterruptedException {
-    List<String> line = new ArrayList<>();
-    line.addAll(
-        List.of("/bin/sh", "-c", "[ -z \"$1\" ] || umask \"$1\"; shift; exec \"$@\"", "marmot"));
-    line.add(variables.getOrDefault("MARMOT_UMASK", ""));
-    line.addAll(command);
-    ProcessBuilder tool = new ProcessBuilder(line).inheritIO();
-    Map<String, String> environment = tool.environment();
-    Optional.ofNullable(environment.remove(ApplicationCommand.GIVEN_PATH))
-        .ifPresent(path -> environment.put("PATH", path));
-    ApplicationCommand.restore(environment);
-    try {
-      return tool.start().waitFor();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot start " + command.get(0) + ": " + e.getMessage(), e);
     }
   }
 }

@@ -85,12 +85,16 @@ abstract class WithNodes {
   /** The exit code, a blank, and all that was printed. Node 0 is for commands that ask none. */
   String marmot(int node, String line) {
     StringWriter out = new StringWriter();
-    String pane = node == 0 ? "" : " --pane localhost:" + panes.get(node - 1).port();
+    String pane = node == 0 ? "" : " --pane " + pane(node);
     return InProcess.marmot(
             new PrintWriter(out, true),
             List.of((line.replace("DIR", directory.toString()) + pane).split(" ", -1)))
         + " "
         + out;
+  }
+
+  String pane(int node) {
+    return "localhost:" + panes.get(node - 1).port();
   }
 
   Connection connect(String file) throws SQLException {
