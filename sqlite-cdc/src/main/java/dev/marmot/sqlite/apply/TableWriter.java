@@ -5,6 +5,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
@@ -27,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,7 +69,7 @@ public final class TableWriter implements AutoCloseable {
   private final Optional<DocumentHashes> documents;
   private final String encoding;
   private @Nullable TableRules rules;
-  private Consumer<List<SqliteValue>> written = key -> {};
+  private Supplier<Optional<LaterWrites>> later = Optional::empty;
 
   /**
    * @param mostBytes stored rows with more bytes are not read
@@ -123,10 +125,17 @@ public final class TableWriter implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  /** Sets who is told the key of each row that is about to be written. */
-  TableWriter telling(Consumer<List<SqliteValue>> watcher) {
-    written = watcher;
+  /** Sets who is told of each row that is written, while there is one. */
+  TableWriter telling(Supplier<Optional<LaterWrites>> watcher) {
+    later = watcher;
     return this;
+  }
+
+  private void written(List<SqliteValue> key) throws SQLException {
+    Optional<LaterWrites> watcher = later.get();
+    if (watcher.isPresent()) {
+      watcher.get().applied(schema, encoding, key, find(key));
+    }
   }
 
   public TableSchema schema() {
@@ -208,14 +217,12 @@ public final class TableWriter implements AutoCloseable {
   }
 
   public void delete(List<SqliteValue> key) throws SQLException {
-    written.accept(key);
     var unused = update(delete, key);
+    written(key);
   }
 
   /** Gives a row another key, under which nothing is stored. */
   public void move(List<SqliteValue> from, List<SqliteValue> to) throws SQLException {
-    written.accept(from);
-    written.accept(to);
     StoredRow row = reindexes ? find(from) : null;
     if (row != null && row.whole()) {
       delete(from);
@@ -223,6 +230,8 @@ public final class TableWriter implements AutoCloseable {
     } else {
       var unused = update(move, Stream.concat(from.stream(), to.stream()).toList());
     }
+    written(from);
+    written(to);
   }
 
   /**
@@ -231,7 +240,6 @@ public final class TableWriter implements AutoCloseable {
    * @param held in the order of {@link #references}
    */
   void refer(List<SqliteValue> key, List<SqliteValue> held) throws SQLException {
-    written.accept(key);
     StoredRow row = reindexes ? find(key) : null;
     if (row != null && row.whole()) {
       delete(key);
@@ -243,6 +251,7 @@ public final class TableWriter implements AutoCloseable {
     } else {
       var unused = triggers.write(schema, () -> references.write(key, held).update());
     }
+    written(key);
   }
 
   private int update(CastQuery query, List<SqliteValue> values) throws SQLException {
@@ -269,7 +278,6 @@ public final class TableWriter implements AutoCloseable {
     if (image.key().contains(SqliteValue.Null.NULL)) {
       return new WriteResult.Refused("a key with a NULL identifies no row");
     }
-    mapping.key(image).ifPresent(written);
     StoredRow before = vacated;
     if (before == null && replaces) {
       List<SqliteValue> key = mapping.key(image).orElseThrow();
@@ -286,6 +294,7 @@ public final class TableWriter implements AutoCloseable {
       if (image.originRowid() != RowImage.ANY_ROWID && rowids.isPresent()) {
         place(mapping.key(image).orElseThrow(), image.originRowid());
       }
+      written(mapping.key(image).orElseThrow());
       return WriteResult.Stored.STORED;
     }
     if (before != null) {
@@ -337,15 +346,21 @@ public final class TableWriter implements AutoCloseable {
       if (!Objects.equals(image.shape(), first)) { // quicker where it is the same object
         return false;
       }
-      key(image).ifPresent(written);
       values.addAll(upsert.given(image));
     }
-    return tried(upsert.several, values, together).isEmpty();
+    if (tried(upsert.several, values, together).isPresent()) {
+      return false;
+    }
+    for (RowImage image : images) {
+      written(upsert.mapping.key(image).orElseThrow());
+    }
+    return true;
   }
 
   /** A row that made room stays what it was. Where something else stands now, it cannot. */
   void putBack(StoredRow row) throws SQLException {
     var unused = tryInsert(full(row.key(), row.values(), row.rowid()));
+    written(row.key());
   }
 
   /** Why the row cannot be stored; empty when it is. */

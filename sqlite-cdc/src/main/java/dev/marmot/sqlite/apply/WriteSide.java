@@ -3,7 +3,6 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
@@ -19,12 +18,10 @@ import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.kept.KeptRows;
-import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
 import dev.marmot.sqlite.watch.OwnCommits;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +93,7 @@ public final class WriteSide implements AutoCloseable {
             memory,
             (on, table, encoding) ->
                 new TableWriter(on, table, encoding, options.maxRowBytes(), triggers)
-                    .telling(key -> applying(table, encoding, key)),
+                    .telling(() -> Optional.ofNullable(laterWrites)),
             replicating,
             options.schema().isPresent());
     this.images = new FittedImages(tracker, options);
@@ -178,12 +175,6 @@ public final class WriteSide implements AutoCloseable {
     if (watching != null) {
       refresh();
       watching.read(changeLog(), tables().schema());
-    }
-  }
-
-  private void applying(TableSchema table, String encoding, List<SqliteValue> key) {
-    if (laterWrites != null) {
-      laterWrites.applying(table, encoding, key);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.backup;
 
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.backup.DeclaredObjects.Declared;
 import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -37,6 +38,7 @@ import java.util.zip.CRC32C;
  */
 public final class BackupComparison {
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+  private static final long MOST_READ_BYTES = 1 << 20;
 
   private final Connection connection;
   private final DatabaseSchema present;
@@ -150,11 +152,14 @@ public final class BackupComparison {
                 sameRow(sameKey(schema), commonColumns(table.name())),
                 sameKey(schema));
     long[] count = {0};
-    try (Query keys = new Query(connection, sql)) {
+    try (Query keys = new Query(connection, sql);
+        RowReader rows =
+            new RowReader(connection, present.table(table.name()).orElseThrow(), MOST_READ_BYTES)) {
       keys.forEach(
-          row ->
-              count[0] +=
-                  later.hasRow(schema, present.encoding(), row.values(0, names.size())) ? 0 : 1);
+          row -> {
+            List<SqliteValue> key = row.values(0, names.size());
+            count[0] += later.hasRow(schema, present.encoding(), key, rows.find(key)) ? 0 : 1;
+          });
     }
     return count[0];
   }

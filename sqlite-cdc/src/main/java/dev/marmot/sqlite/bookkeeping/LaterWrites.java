@@ -7,12 +7,15 @@ import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
+import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that applications have written since a moment, on any node. The applier adds them, and
@@ -23,7 +26,7 @@ import java.util.Set;
  * written, since nothing else may make the applier change a row.
  */
 public final class LaterWrites {
-  /** Beyond so many keys of this node or of the others, a write counts for its whole table. */
+  /** Beyond so many hashes of this node or of the others, a write counts for its whole table. */
   private static final int MOST_KEYS = 200_000;
 
   private final Keys logged = new Keys();
@@ -56,9 +59,22 @@ public final class LaterWrites {
         });
   }
 
-  /** The applier is writing a row. */
-  public synchronized void applying(TableSchema table, String encoding, List<SqliteValue> key) {
+  /**
+   * The applier has written a key.
+   *
+   * @param row what the file has under it now
+   */
+  public synchronized void applied(
+      TableSchema table, String encoding, List<SqliteValue> key, @Nullable StoredRow row) {
     applied.add(table, encoding, key);
+    applied.add(table, encoding, withValues(key, row));
+  }
+
+  private static List<SqliteValue> withValues(List<SqliteValue> key, @Nullable StoredRow row) {
+    List<SqliteValue> all = new ArrayList<>(key);
+    all.add(new SqliteValue.Int(row == null ? 0 : 1));
+    all.addAll(row == null ? List.of() : row.values());
+    return all;
   }
 
   /**
@@ -83,10 +99,16 @@ public final class LaterWrites {
     return logged.hashes.containsKey(name) || (othersWrote && applied.hashes.containsKey(name));
   }
 
-  public synchronized boolean hasRow(TableSchema table, String encoding, List<SqliteValue> key) {
+  /**
+   * Whether a write explains what the file has under a key. The applier also writes restored rows
+   * again, so it must have left these very values, unless they are too large to read.
+   */
+  public synchronized boolean hasRow(
+      TableSchema table, String encoding, List<SqliteValue> key, @Nullable StoredRow row) {
     String name = Sql.fold(table.name());
-    long hash = hash(table, encoding, key);
-    return logged.has(name, hash) || (othersWrote && applied.has(name, hash));
+    List<SqliteValue> left = row == null || row.whole() ? withValues(key, row) : key;
+    return logged.has(name, hash(table, encoding, key))
+        || (othersWrote && applied.has(name, hash(table, encoding, left)));
   }
 
   private static long hash(TableSchema table, String encoding, List<SqliteValue> key) {

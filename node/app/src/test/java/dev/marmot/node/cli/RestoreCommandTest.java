@@ -142,7 +142,7 @@ class RestoreCommandTest extends WithNodes {
           try {
             while (!ended.get()) {
               write(file, "BEGIN IMMEDIATE;" + sql + "; COMMIT");
-              Thread.sleep(5);
+              Thread.sleep(20);
             }
           } catch (SQLException | InterruptedException e) {
             throw new IllegalStateException(e);
