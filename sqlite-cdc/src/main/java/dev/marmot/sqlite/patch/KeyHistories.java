@@ -109,14 +109,23 @@ final class KeyHistories implements AutoCloseable {
 
   /** Moves the oldest to disk until the rest is within the limit. */
   void trim() throws SQLException {
-    // Large rows need the heap while they are applied, and cost little to read again.
-    while (bytes > maxBytes || (bytes > MAX_LARGE_BYTES && bytes > LARGE_BYTES * recent.size())) {
+    while (bytes > maxBytes || holdsLargeRows()) {
       if (overflow == null) {
         overflow = new Overflow();
       }
       overflow.write(oldest());
       removeRecent(oldest().keyHash());
     }
+  }
+
+  /**
+   * Large rows need the heap while they are applied, and cost little to read again. The long
+   * history of a small row would be read again for each of its many writes.
+   */
+  private boolean holdsLargeRows() {
+    return bytes > MAX_LARGE_BYTES
+        && bytes > LARGE_BYTES * recent.size()
+        && recent.values().stream().anyMatch(history -> history.versionBytes() > LARGE_BYTES);
   }
 
   private void closeOverflow() throws SQLException {

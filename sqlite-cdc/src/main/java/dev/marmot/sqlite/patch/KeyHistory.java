@@ -122,6 +122,11 @@ final class KeyHistory {
     return bytes;
   }
 
+  /** The same for an average version. */
+  long versionBytes() {
+    return bytes / Math.max(1, sent.size());
+  }
+
   long countBytes() {
     bytes = KEY_BYTES + bytes(key) + (increments == null ? 0 : increments.bytes());
     for (Sent version : sent) {
