@@ -46,7 +46,6 @@ ACTIONLINT = "actionlint=1.7.12"
 GITEA = "gitea=1.25.5"
 NTFY = "ntfy=2.21.0"
 HELM = "kubernetes-helm=4.2.0"
-SQLITE = "libsqlite=3.54.1"
 JAVA_25 = "openjdk=25.0.2"
 S3_SERVER = "seaweedfs=4.18"
 

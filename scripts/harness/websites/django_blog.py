@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 from .. import pins
-from ..tools import conda_program, installed, output
+from ..tools import installed, output
 from .application import Blog, block_of_guide
 from .browser import Browser
 from .servers import PROXY, Server
@@ -27,11 +27,6 @@ def _python() -> str:
     return os.path.join(installed(*pins.GUNICORN), "python")
 
 
-def _sqlite() -> str:
-    """The folder of a library that is as new as the guide demands."""
-    return os.path.dirname(conda_program(pins.SQLITE, "lib/libsqlite3.so.0"))
-
-
 class DjangoBlog(Blog):
     """A sticky balancer sends requests to gunicorn, and a round-robin one to Marmot's proxy."""
 
@@ -42,11 +37,9 @@ class DjangoBlog(Blog):
     @classmethod
     def install(cls) -> None:
         _python()
-        _sqlite()
 
     def _command(self, server: Server, *words: str) -> list[str]:
-        return ["env", f"--chdir={self.site.home}/project", f"DATABASE={server.db}", f"LD_LIBRARY_PATH={_sqlite()}",
-                _python(), *words]
+        return ["env", f"--chdir={self.site.home}/project", f"DATABASE={server.db}", _python(), *words]
 
     def deploy(self) -> None:
         first, project = self.site.nodes[0], self.site.home / "project"

@@ -178,7 +178,7 @@ class ArchitectureTest {
 
   /** Closing any descriptor of a database file drops SQLite's locks on it. */
   @Test
-  void sqlite_opensFilesItselfInFourClassesAtMost() {
+  void sqlite_opensFilesItselfInFiveClassesAtMost() {
     classes()
         .that()
         .resideInAPackage("dev.marmot.sqlite..")
@@ -203,7 +203,7 @@ class ArchitectureTest {
                             .anyMatch(d -> d.getTargetClass().isEquivalentTo(FileChannel.class)))
                 .map(JavaClass::getSimpleName))
         .as(
-            "the WAL is forced to disk and read, a file beside the database is locked, and a database that is given up is left to others")
-        .isSubsetOf("WalSync", "WalFrames", "DatabaseLock", "FormerLog");
+            "the WAL is forced to disk, read and mapped, a file beside the database is locked, and a database that is given up is left to others")
+        .isSubsetOf("WalSync", "WalFrames", "TruncationMark", "DatabaseLock", "FormerLog");
   }
 }

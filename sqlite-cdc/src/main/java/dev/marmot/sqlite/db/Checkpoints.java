@@ -2,6 +2,8 @@ package dev.marmot.sqlite.db;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /**
  * Copies what one connection commits from the write-ahead log into the database, when there is as
@@ -11,6 +13,7 @@ import java.sql.SQLException;
  * <p>The log starts anew only when a writer finds all of it copied, and nobody reading it
  * (sqlite.org/wal.html, section 2.2). Beside an application that commits during each checkpoint
  * that never happens by itself, so the last pages of a long log are copied under the write lock.
+ * The {@link RestartGuard} admits that writer only for a moment, so this connection is the writer.
  */
 public final class Checkpoints {
   private static final long MOST_PAGES = 1_000;
@@ -18,12 +21,20 @@ public final class Checkpoints {
 
   private final Connection connection;
   private final Runnable moveReader;
+  private final Commit commit;
   private final Query look;
   private final Query copy;
   private long pages;
   private long copied;
 
-  private Checkpoints(Connection connection, Runnable moveReader) throws SQLException {
+  /** Runs the commit of a transaction that changes nothing. */
+  @FunctionalInterface
+  public interface Commit {
+    int run(Waiting.Action<Integer> statement) throws SQLException;
+  }
+
+  Checkpoints(Connection connection, Runnable moveReader, Commit commit) throws SQLException {
+    this.commit = commit;
     this.connection = connection;
     this.moveReader = moveReader;
     this.look = new Query(connection, "PRAGMA main.wal_checkpoint(NOOP)");
@@ -36,21 +47,23 @@ public final class Checkpoints {
    * @param moveReader lets the read transaction that Marmot keeps open begin anew
    */
   public static Checkpoints of(Connection connection, Runnable moveReader) throws SQLException {
-    return new Checkpoints(connection, moveReader);
+    return new Checkpoints(connection, moveReader, Waiting.Action::run);
   }
 
   /** Call after each commit, or the application's next one will do it. Waits for nobody. */
   public void run() throws SQLException {
     look();
-    if (pages >= LONG_LOG_PAGES) {
-      var unused = copyAll();
-    } else if (pages >= MOST_PAGES) {
-      var unused = copy.number(0);
+    if (pages >= MOST_PAGES && copyAll(pages >= LONG_LOG_PAGES)) {
+      restart(true);
     }
   }
 
-  /** Lets the next writer start the log anew; false where a reader or a writer is in the way. */
-  boolean copyAll() throws SQLException {
+  /**
+   * Copies the whole log; false where a reader or a writer is in the way.
+   *
+   * @param locking whether the last pages may be copied under the write lock
+   */
+  boolean copyAll(boolean locking) throws SQLException {
     moveReader.run();
     var unused = copy.number(0);
     moveReader.run();
@@ -58,19 +71,48 @@ public final class Checkpoints {
     if (pages == copied) {
       return pages >= 0;
     }
-    boolean all = pages - copied < MOST_PAGES && locked("FULL");
+    boolean all = locking && pages - copied < MOST_PAGES && unlessBusy(this::copyLocked);
     moveReader.run(); // who begins when all is copied does not read the log
     return all;
   }
 
-  /** A checkpoint of a mode that takes the write lock; false if it would have had to wait. */
-  boolean locked(String mode) throws SQLException {
-    return unlessBusy(
-        () -> Statements.number(connection, "PRAGMA main.wal_checkpoint(" + mode + ")") == 0);
+  private boolean copyLocked() throws SQLException {
+    return Statements.number(connection, "PRAGMA main.wal_checkpoint(FULL)") == 0;
+  }
+
+  /**
+   * Starts a copied log anew, with a commit that changes nothing.
+   *
+   * @param polite whether to leave that to the application while it has a transaction open, which
+   *     the commit could fail
+   */
+  void restart(boolean polite) throws SQLException {
+    RestartGuard guard = RestartGuard.of(connection);
+    guard.allowRestart(Duration.ZERO);
+    ApplicationTransactions application = ApplicationTransactions.of(connection);
+    if (!(polite && application.anyReading())
+        && unlessBusy(() -> commitNothing(() -> polite && application.anyOtherProcessReading()))) {
+      guard.follow();
+    }
+  }
+
+  private boolean commitNothing(BooleanSupplier harms) throws SQLException {
+    Statements.execute(connection, "BEGIN IMMEDIATE");
+    try (Query end = new Query(connection, "COMMIT")) {
+      long same = Statements.number(connection, "PRAGMA main.user_version");
+      Statements.execute(connection, "PRAGMA main.user_version=" + same);
+      if (harms.getAsBoolean()) {
+        return false;
+      }
+      var unused = commit.run(end::update);
+      return true;
+    } finally {
+      Waiting.undo(connection);
+    }
   }
 
   /** Does something on the connection without waiting for a lock; false if it met one. */
-  boolean unlessBusy(Waiting.Action<Boolean> action) throws SQLException {
+  private boolean unlessBusy(Waiting.Action<Boolean> action) throws SQLException {
     long millis = Statements.number(connection, "PRAGMA busy_timeout");
     Statements.execute(connection, "PRAGMA busy_timeout=0");
     try {

@@ -30,6 +30,7 @@ public final class DatabaseFile {
   private final Path path;
   private final Duration busyTimeout;
   private final ApplicationTransactions transactions;
+  private final RestartGuard guard;
 
   /**
    * Opens nothing yet.
@@ -41,10 +42,16 @@ public final class DatabaseFile {
     this.path = path.toAbsolutePath();
     this.busyTimeout = busyTimeout;
     this.transactions = new ApplicationTransactions(this.path);
+    this.guard = new RestartGuard(this.path);
   }
 
   public Path path() {
     return path;
+  }
+
+  /** Idle unless {@link #useGuardedWal} has started it. */
+  public RestartGuard guard() {
+    return guard;
   }
 
   /** A connection for reading and writing. Throws {@link DatabaseFileException}. */
@@ -82,7 +89,7 @@ public final class DatabaseFile {
     try {
       Connection opened =
           Extensions.loadInto(
-              new FileConnection(uri, config.toProperties(), transactions, afterClose));
+              new FileConnection(uri, config.toProperties(), transactions, guard, afterClose));
       SQLiteConnection connection = (SQLiteConnection) (readsSchema ? checked(opened) : opened);
       // Else the driver tries after each statement to begin a transaction and to commit it.
       connection.getConnectionConfig().setAutoCommit(false);
@@ -175,6 +182,26 @@ public final class DatabaseFile {
       return Optional.of(before);
     } catch (SQLException e) {
       throw explained("switch to WAL mode", e);
+    }
+  }
+
+  /**
+   * The same, and starts the {@link #guard}, which the caller closes before the connection.
+   *
+   * @param name of the node
+   */
+  public void useGuardedWal(Connection connection, String name) throws SQLException {
+    if (text(connection, "PRAGMA main.journal_mode").equals("wal")) {
+      guard.start(name); // before the first write
+      Waiting.untilUnlocked(
+          () -> {
+            rememberMode(connection, "wal");
+            return true;
+          },
+          "create the bookkeeping tables");
+    } else {
+      var unused = useWal(connection);
+      guard.start(name);
     }
   }
 

@@ -9,8 +9,8 @@ import org.sqlite.SQLiteConfig;
 /** Checks the SQLite that an application supplies to an embedded node. Stateless. */
 public final class SqliteVersion {
   /**
-   * The first release without the WAL-reset bug (docs/reference/sqlite.md). On 3.45.3, replicas of
-   * a UTF-16 file also diverge.
+   * The first release without the WAL-reset bug, from which Marmot's own files need no guard. On
+   * 3.45.3, replicas of a UTF-16 file also diverge.
    */
   private static final String OLDEST = "3.51.3";
 

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param readers other processes that hold a read lock, as every open transaction does
  * @param writers the process that holds the write lock, if any; it may be this one
- * @param ownReadLocks how many of the five read locks this process holds
+ * @param ownReadLocks how many read locks this process holds
  * @param logModified differs after a commit
  */
 record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long logModified) {
@@ -28,9 +28,9 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
 
   private static final Logger log = LoggerFactory.getLogger(WalLocks.class);
   private static final Path LOCKS = Path.of("/proc/locks");
-  private static final int WRITE_LOCK = 120;
-  static final int FIRST_READ_LOCK = 123;
-  static final int LAST_READ_LOCK = 127;
+
+  /** The {@link RestartGuard} keeps the last read lock for itself. */
+  static final int LAST_READERS_LOCK = WalIndex.LAST_READ_LOCK - 1;
 
   /**
    * Takes about 10 ms, and a hundredth of that right after another call.
@@ -70,11 +70,12 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
     Set<Long> writers = new HashSet<>();
     long own = 0;
     for (Line lock : locks) {
-      long readLocks = lock.exclusive ? 0 : lock.bytesIn(FIRST_READ_LOCK, LAST_READ_LOCK);
+      long readLocks =
+          lock.exclusive ? 0 : lock.bytesIn(WalIndex.FIRST_READ_LOCK, LAST_READERS_LOCK);
       if (!files.contains(lock.file)) {
         continue;
       }
-      if (lock.exclusive && lock.bytesIn(WRITE_LOCK, WRITE_LOCK) > 0) {
+      if (lock.exclusive && lock.bytesIn(WalIndex.WRITE_LOCK, WalIndex.WRITE_LOCK) > 0) {
         writers.add(lock.process);
       } else if (lock.process == self) {
         own += readLocks;

@@ -30,10 +30,11 @@ public final class WalTrim {
    * @param connection outside a transaction whenever {@link #run} is called
    * @param moveReader as for {@link Checkpoints#of}
    */
-  public WalTrim(Connection connection, Path wal, Runnable moveReader) throws SQLException {
+  public WalTrim(Connection connection, Path wal, Runnable moveReader, Checkpoints.Commit commit)
+      throws SQLException {
     Statements.execute(connection, "PRAGMA wal_autocheckpoint=0");
     this.connection = connection;
-    this.checkpoints = Checkpoints.of(connection, moveReader);
+    this.checkpoints = new Checkpoints(connection, moveReader, commit);
     this.wal = wal;
   }
 
@@ -44,24 +45,17 @@ public final class WalTrim {
       return;
     }
     notBefore = System.nanoTime() + EVERY_NANOS;
-    if (checkpoints.copyAll()) {
-      long rest = size() - PIECE_BYTES;
-      var unused =
-          rest > 0 ? checkpoints.unlessBusy(() -> cutTo(rest)) : checkpoints.locked("TRUNCATE");
+    if (checkpoints.copyAll(true)) {
+      cutTo(Math.max(0, size() - PIECE_BYTES));
     }
   }
 
-  /** The limit is kept by the commit that starts the log anew: here one that changes nothing. */
-  private boolean cutTo(long bytes) throws SQLException {
-    Statements.execute(connection, "BEGIN IMMEDIATE");
+  /** The commit that starts the log anew keeps the limit. */
+  private void cutTo(long bytes) throws SQLException {
+    Statements.execute(connection, "PRAGMA main.journal_size_limit=" + bytes);
     try {
-      Statements.execute(connection, "PRAGMA main.journal_size_limit=" + bytes);
-      long same = Statements.number(connection, "PRAGMA main.user_version");
-      Statements.execute(connection, "PRAGMA main.user_version=" + same);
-      Statements.execute(connection, "COMMIT");
-      return true;
+      checkpoints.restart(false);
     } finally {
-      Waiting.undo(connection);
       Statements.execute(connection, "PRAGMA main.journal_size_limit=-1");
     }
   }

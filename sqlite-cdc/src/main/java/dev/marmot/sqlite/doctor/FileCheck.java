@@ -21,12 +21,6 @@ import java.util.regex.Pattern;
 
 /** Looks at the file as a whole. Confined to one thread. */
 final class FileCheck {
-  /** The versions without the WAL-reset bug (sqlite.org/wal.html#walresetbug). */
-  static final String SAFE_VERSIONS = "3.51.3 or newer, or the backports 3.50.7 and 3.44.6";
-
-  static final String OLDER_VERSION =
-      "If yours is older, use --data-dir, or put a newer libsqlite3 in the application's LD_LIBRARY_PATH";
-
   private static final String FILE = "file";
   private static final int REPORTED = 5;
   private static final Pattern NETWORK =
@@ -224,11 +218,6 @@ final class FileCheck {
         subject,
         "sqlite3_blob_write fires no trigger, so what it writes does not replicate",
         "UPDATE the row afterwards, in the same transaction; marmot verify finds missed rows");
-    findings.note(
-        subject,
-        "most older SQLite versions have the rare WAL-reset bug, which can corrupt a file that two"
-            + " connections write; Marmot is the second one",
-        "use SQLite " + SAFE_VERSIONS + ". " + OLDER_VERSION);
   }
 
   private List<String> texts(String sql) throws SQLException {

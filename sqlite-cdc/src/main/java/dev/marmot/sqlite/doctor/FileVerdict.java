@@ -177,13 +177,6 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
         essential(
             "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no"
                 + " journal mode but WAL."));
-    lines.add(
-        essential(
-            "Use SQLite "
-                + FileCheck.SAFE_VERSIONS
-                + "; others can corrupt the file. "
-                + FileCheck.OLDER_VERSION
-                + "."));
     return lines;
   }
 

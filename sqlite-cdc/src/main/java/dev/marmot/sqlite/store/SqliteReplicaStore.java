@@ -103,7 +103,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
     }
   }
 
-  private StoreSides sides() {
+  StoreSides sides() {
     return file.sides();
   }
 

@@ -15,6 +15,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.capture.CaptureSide;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.RestartGuard;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalTrim;
@@ -40,6 +41,7 @@ import dev.marmot.sqlite.snapshot.FittingSnapshot;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.snapshot.Staging;
 import dev.marmot.sqlite.watch.FileWatch;
+import dev.marmot.sqlite.watch.OwnCommits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -65,6 +67,7 @@ record StoreSides(
     FileWatch watch,
     Optional<SchemaReplication> schema,
     WalTrim walTrim,
+    RestartGuard guard,
     BeforeImages beforeImages,
     IncrementMaintenance increments)
     implements AutoCloseable {
@@ -81,7 +84,8 @@ record StoreSides(
     List<AutoCloseable> opened = new ArrayList<>();
     try {
       Connection write = connect(file, opened);
-      file.useWal(write);
+      opened.add(0, file.guard());
+      file.useGuardedWal(write, own.name());
       boolean replicating = createTables(write);
       SchemaMemory.markTriggers(write);
       FirstHashes.take(write, own, replicating);
@@ -97,7 +101,8 @@ record StoreSides(
       BeforeImages images = writing.merging().rememberRows();
       FileWatch watch = FileWatch.open(file.path(), memory);
       opened.add(watch);
-      writing.commitThrough(watch.ownCommits(write));
+      OwnCommits commits = watch.ownCommits(write);
+      writing.commitThrough(commits);
       Path walFile = OpenFile.wal(file.path().toRealPath());
       WalRowids wal = new WalRowids(walFile, connect(file, opened));
       Optional<SchemaReplication> schema = Optional.empty();
@@ -117,7 +122,11 @@ record StoreSides(
       StatusSide status = new StatusSide(connect(file, opened), options.schemaReader(), watch);
       Optional<MigrationWatch> pinned = schema.map(SchemaReplication::capture);
       WalTrim walTrim =
-          new WalTrim(write, walFile, () -> pinned.ifPresent(MigrationWatch::movePin));
+          new WalTrim(
+              write,
+              walFile,
+              () -> pinned.ifPresent(MigrationWatch::movePin),
+              commits::commitNothing);
       StoreSides sides =
           new StoreSides(
               hooks,
@@ -128,6 +137,7 @@ record StoreSides(
               watch,
               schema,
               walTrim,
+              file.guard(),
               images,
               new IncrementMaintenance(write, options));
       opened.clear();
@@ -389,6 +399,7 @@ record StoreSides(
     }
     Warnings.largeKeys(capture.largeKeys(), warnings);
     Warnings.heldBack(notSent, maxRowBytes, warnings);
+    guard.warning().ifPresent(warnings::add);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);
     if (!capture.sendsDocuments()) {
       Warnings.unsentDocuments(status.withSchema("list the tables", (in, read) -> read), warnings);
@@ -420,10 +431,12 @@ record StoreSides(
   @Override
   public void close() throws SQLException {
     if (watch.doubt().isPresent()) {
+      guard.close();
       return;
     }
     try (beforeImages;
         write;
+        guard;
         capture;
         watch) {
       status.close();

@@ -59,6 +59,11 @@ public final class OwnCommits {
     }
   }
 
+  /** The same for a transaction that has changed no row. */
+  public int commitNothing(Waiting.Action<Integer> commit) throws SQLException {
+    return commit(newestSeq.number(0), commit);
+  }
+
   private void hide(long before) {
     try {
       watch.skipIf(() -> dataVersion.number(0) == before);

@@ -36,11 +36,13 @@ class WalTrimTest {
         "PRAGMA user_version=-7",
         "CREATE TABLE t(x)");
     run(applier, "PRAGMA synchronous=OFF", "PRAGMA journal_mode=WAL");
+    file.guard().start("n1");
     run(reader, "BEGIN", "SELECT count(*) FROM t");
   }
 
   @AfterEach
   void close() throws SQLException {
+    RestartGuard.of(applier).close();
     reader.close();
     applier.close();
     application.close();
@@ -74,11 +76,11 @@ class WalTrimTest {
     run(application, "INSERT INTO t VALUES(zeroblob(110000000))");
     long grown = Files.size(wal);
 
-    new WalTrim(applier, wal, this::moveReader).run();
+    new WalTrim(applier, wal, this::moveReader, Waiting.Action::run).run();
     assertThat(Files.size(wal)).isEqualTo(grown - 64 * MIB);
-    new WalTrim(applier, wal, this::moveReader).run();
+    new WalTrim(applier, wal, this::moveReader, Waiting.Action::run).run();
 
-    assertThat(wal).isEmptyFile();
+    assertThat(Files.size(wal)).as("one frame").isEqualTo(32 + 24 + 4096);
     assertThat(Statements.number(application, "PRAGMA user_version")).isEqualTo(-7);
     assertThat(Statements.text(application, "PRAGMA integrity_check")).contains("ok");
     assertThat(Statements.number(applier, "PRAGMA busy_timeout")).isEqualTo(5_000);

@@ -102,9 +102,8 @@ class ExpressionCheckTest {
   }
 
   @Test
-  void verdict_namesTheIndex_andTheSafeVersions() throws SQLException {
+  void verdict_namesTheIndex() throws SQLException {
     assertThat(FileVerdict.of("app.db", examine("", "(round(price,2))")).lines())
-        .anyMatch(line -> line.startsWith("Warning, table t: its index i can differ between"))
-        .anyMatch(line -> line.contains("3.51.3 or newer, or the backports 3.50.7 and 3.44.6"));
+        .anyMatch(line -> line.startsWith("Warning, table t: its index i can differ between"));
   }
 }

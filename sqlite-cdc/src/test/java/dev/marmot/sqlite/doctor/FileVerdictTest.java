@@ -58,7 +58,7 @@ class FileVerdictTest {
     assertThat(FileVerdict.of("app.db", report).lines().toString())
         .contains("concurrent inserts", "chooses its keys");
     assertThat(FileVerdict.of("app.db", report, true).lines().toString())
-        .contains("--writers primary", "LD_LIBRARY_PATH")
+        .contains("--writers primary", "busy timeout")
         .doesNotContain("concurrent", "chooses its keys", "counters");
   }
 
@@ -147,6 +147,6 @@ class FileVerdictTest {
     assertThat(verdict.lines().get(1)).startsWith("Problem, table ");
     assertThat(verdict.lines()).anyMatch(line -> line.startsWith("Set in the application: "));
     assertThat(verdict.lines()).filteredOn(line -> line.startsWith("  table t: ")).hasSize(2);
-    assertThat(verdict.lines().get(9)).endsWith("and 2 more problems or warnings.");
+    assertThat(verdict.lines().get(9)).endsWith("and 1 more problems or warnings.");
   }
 }

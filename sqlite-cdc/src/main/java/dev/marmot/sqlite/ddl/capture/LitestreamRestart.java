@@ -1,8 +1,9 @@
 package dev.marmot.sqlite.ddl.capture;
 
+import dev.marmot.sqlite.db.RestartGuard;
 import dev.marmot.sqlite.db.Statements;
 import java.sql.SQLException;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /**
  * Decides when the read snapshot is released so that Litestream can restart the write-ahead log.
@@ -14,12 +15,17 @@ import java.util.concurrent.TimeUnit;
  */
 final class LitestreamRestart {
   private static final long THRESHOLD_FRAMES = 1_000;
-  private static final long WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+  private static final Duration WAIT = Duration.ofMillis(1_500);
 
+  private final RestartGuard guard;
   private long idleAt = -1;
   private long triedAt;
   private boolean waiting;
   private long deadline;
+
+  LitestreamRestart(RestartGuard guard) {
+    this.guard = guard;
+  }
 
   /** The file is idle. Begins to wait if its only change was a frame that may be Litestream's. */
   void idle(PinnedReader reader) throws SQLException {
@@ -27,16 +33,18 @@ final class LitestreamRestart {
     triedAt = frames < triedAt ? 0 : triedAt;
     boolean oneMore = frames == idleAt + 1;
     idleAt = frames;
-    // Once for every so many frames: a third reader would make each attempt fail.
+    // The guard may miss its moment. But a third reader would make each attempt fail.
+    long from = reader.copiedFrames() >= triedAt ? 0 : triedAt;
     if (oneMore
-        && frames - triedAt >= THRESHOLD_FRAMES
+        && frames - from >= THRESHOLD_FRAMES
         && Statements.number(
                 reader.connection(),
                 "SELECT count(*) FROM main.sqlite_schema WHERE name='_litestream_seq'")
             > 0) {
       triedAt = frames;
       waiting = true;
-      deadline = System.nanoTime() + WAIT_NANOS;
+      deadline = System.nanoTime() + WAIT.toNanos();
+      guard.allowRestart(WAIT);
     }
   }
 

@@ -2,12 +2,14 @@ package dev.marmot.sqlite.ddl.capture;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.db.DatabaseFile;
+import dev.marmot.sqlite.db.RestartGuard;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.document.WalRowids;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -34,7 +36,10 @@ public final class Pin implements AutoCloseable {
   /** Asking for the size costs about as much as moving on, so only every so many moves do it. */
   private static final int MOVES = 8;
 
-  private static final long RESTART_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final Duration RESTART = Duration.ofMillis(20);
+
+  /** After so many waits for a restart that no reader has spoilt, the write lock is taken. */
+  private static final int MOST_MISSED = 2;
 
   /** SQLite's busy handler looks every 100 ms at least. */
   private static final long ASIDE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -47,7 +52,8 @@ public final class Pin implements AutoCloseable {
   private final long frameBytes;
   private final LogRestart restart;
   private BooleanSupplier gapless = () -> false;
-  private final LitestreamRestart litestream = new LitestreamRestart();
+  private final RestartGuard guard;
+  private final LitestreamRestart litestream;
   private PinnedReader held;
   private PinnedReader spare;
   private @Nullable Header header;
@@ -60,8 +66,12 @@ public final class Pin implements AutoCloseable {
   /** Frames that the log had then. */
   private long waitedInVain;
 
-  private Pin(long frameBytes, PinnedReader held, PinnedReader spare, LogRestart restart) {
-    this.restart = restart;
+  private int missed;
+
+  private Pin(long frameBytes, PinnedReader held, PinnedReader spare, DatabaseFile file) {
+    this.restart = new LogRestart(file);
+    this.guard = file.guard();
+    this.litestream = new LitestreamRestart(guard);
     this.frameBytes = frameBytes;
     this.held = held;
     this.spare = spare;
@@ -73,7 +83,7 @@ public final class Pin implements AutoCloseable {
     boolean done = false;
     try {
       long pageBytes = Statements.number(held.connection(), "PRAGMA main.page_size");
-      Pin pin = new Pin(pageBytes, held, PinnedReader.open(file), new LogRestart(file));
+      Pin pin = new Pin(pageBytes, held, PinnedReader.open(file), file);
       done = true;
       return pin;
     } finally {
@@ -99,7 +109,7 @@ public final class Pin implements AutoCloseable {
       return now;
     }
     checkpoint(); // most is copied while the state is still held
-    if (gapless.getAsBoolean()) {
+    if (gapless.getAsBoolean() || missed >= MOST_MISSED) {
       boolean stuck = frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES;
       Optional<Header> after =
           stuck ? Optional.of(now) : restart.locked(() -> handOver(known, frames));
@@ -108,8 +118,11 @@ public final class Pin implements AutoCloseable {
       }
     }
     letGo();
-    checkpoint();
-    awaitRestart(frames);
+    boolean busy = !checkpoint() || spare.frames() > frames;
+    guard.allowRestart(Duration.ZERO);
+    if (busy) {
+      awaitRestart(frames);
+    }
     return move(known);
   }
 
@@ -123,6 +136,8 @@ public final class Pin implements AutoCloseable {
       letGo();
       checkpoint();
       waitedInVain = spare.isLogCopied() ? 0 : frames; // another reader is in the way
+      missed = 0;
+      guard.allowRestart(Duration.ZERO);
       now = move(known);
     }
     return now;
@@ -182,18 +197,21 @@ public final class Pin implements AutoCloseable {
    */
   private void awaitRestart(long before) throws SQLException {
     long frames = spare.frames();
-    if (frames <= before || frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES) {
+    if (frames < before || frameBytes * Math.abs(frames - waitedInVain) < MOST_WAL_BYTES) {
       return;
     }
     long begin = System.nanoTime();
     waitedInVain = frames;
-    while (System.nanoTime() - begin < RESTART_NANOS) {
+    guard.allowRestart(RESTART);
+    while (System.nanoTime() - begin < RESTART.toNanos()) {
       if (spare.frames() < frames) {
         waitedInVain = 0;
+        missed = 0;
         return;
       }
       LockSupport.parkNanos(LOOK_NANOS); // nobody tells
     }
+    missed += spare.copiedFrames() >= before ? 1 : 0;
   }
 
   private Header move(Header known) throws SQLException {

@@ -80,6 +80,13 @@ record PinnedReader(
     return copied[0];
   }
 
+  /** How many frames checkpoints have copied. Outside a transaction. */
+  long copiedFrames() throws SQLException {
+    long[] found = {0};
+    log.forEach(row -> found[0] = row.number(2));
+    return found[0];
+  }
+
   /** The connection closes its statements. */
   @Override
   public void close() throws SQLException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.db.RestartGuard;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.ddl.state.Header;
 import java.io.InputStream;
@@ -35,6 +36,7 @@ class PinTest {
 
   private Path file;
   private Connection application;
+  private RestartGuard guard;
   private Pin pin;
 
   @BeforeEach
@@ -43,12 +45,16 @@ class PinTest {
     application = DriverManager.getConnection("jdbc:sqlite:" + file);
     run("PRAGMA journal_mode=WAL", "CREATE TABLE t(id INTEGER PRIMARY KEY, name TEXT)");
     run("INSERT INTO t VALUES(1,'one'),(2,'two')");
-    pin = Pin.open(new DatabaseFile(file, Duration.ofSeconds(1)));
+    DatabaseFile database = new DatabaseFile(file, Duration.ofSeconds(1));
+    database.useGuardedWal(application, "n1");
+    guard = database.guard();
+    pin = Pin.open(database);
   }
 
   @AfterEach
   void close() throws SQLException {
     pin.close();
+    guard.close();
     application.close();
   }
 
@@ -109,6 +115,9 @@ class PinTest {
         assertThat(pin.frames()).isGreaterThan(1_100);
         Statements.execute(litestream, "COMMIT");
         run("PRAGMA wal_checkpoint(PASSIVE)");
+        while (second == 1 && Statements.number(application, "PRAGMA wal_checkpoint") == 0) {
+          Thread.onSpinWait(); // the guard opens within microseconds, and then it is busy
+        }
         Statements.execute(litestream, "BEGIN");
         assertThat(Statements.number(litestream, "SELECT count(*) FROM t")).isEqualTo(3);
         run("INSERT INTO _litestream_seq VALUES(1)");
@@ -216,9 +225,9 @@ class PinTest {
   }
 
   @Test
-  void checkpointOfAnIdleFile_needsNoBusyTimeout() throws Exception {
+  void checkpointOfAnIdleFile_needsNoRoundOfTheKeeper() throws Exception {
     Header known = Header.read(application);
-    run("PRAGMA busy_timeout=0");
+    run("PRAGMA busy_timeout=60000");
     try (PinKeeper keeper = new PinKeeper("n1", pin, () -> known, () -> true)) {
       for (int i = 0; i < 4; i++) {
         keeper.round();
