@@ -106,7 +106,7 @@ class Node(Program):
         """Ends it and all applications on this server at one instant; of what was not synced only a part stays on the
         disk. Whether the node was alive until then."""
         alive = self.alive
-        kill_together([self, *applications])
+        kill_together([self, *applications], power=True)
         self.disk.lose_power(random)
         return alive and self.stopped
 

@@ -1,6 +1,10 @@
 """A program that runs beside this one, with its output in a log."""
+import contextlib
+import os
+import select
 import signal
 import subprocess
+from pathlib import Path
 
 
 class ProgramEnded(RuntimeError):
@@ -51,13 +55,35 @@ class Program:
         return kill_together([self])
 
 
-def kill_together(programs):
-    """Ends all at one instant, as `kill -9` does; whether every one was alive until then."""
+def _fences(program):
+    """A descriptor of each process that would fence the file of this program, if it is a primary."""
+    found = []
+    for thread in Path(f"/proc/{program.process.pid}/task").glob("*"):
+        with contextlib.suppress(OSError):  # it has exited
+            found += [os.pidfd_open(int(child)) for child in (thread / "children").read_text().split()
+                      if b"FileFence" in Path(f"/proc/{child}/cmdline").read_bytes()]
+    return found
+
+
+def kill_together(programs, power=False):
+    """Ends all at one instant, as `kill -9` does; whether every one was alive until then.
+
+    It waits until the file of a primary is fenced. With `power`, the process that does so ends too.
+    """
     running = [program for program in programs if program.alive]
+    fences = [fence for program in running for fence in _fences(program)]
     for program in running:
         program.process.kill()
+    for fence in fences if power else []:
+        with contextlib.suppress(ProcessLookupError):
+            signal.pidfd_send_signal(fence, signal.SIGKILL)
     for program in running:
         program.stopped = program.process.wait() == -signal.SIGKILL
+    for fence in fences:
+        ended = select.poll()
+        ended.register(fence, select.POLLIN)
+        ended.poll(10_000)  # the caller may hold the write lock, for which it waits
+        os.close(fence)
     return len(running) == len(programs) and all(program.stopped for program in running)
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from ..compatibility.driver import Supervisable
 from ..network import CabledNode, ip
 from ..node import wait
+from ..program import kill_together
 
 FAULTS = ("kill", "power", "partition", "pause")
 PROXY_PORT = 8080
@@ -56,7 +57,7 @@ class Machine(CabledNode):
         """`kill` and `pause` hit only Marmot, whose watchdog must stop the application."""
         if fault in ("power", "partition"):
             ip("link", "set", self.plug, "down")
-        if fault in ("power", "kill") and not self.kill():
+        if fault in ("power", "kill") and not kill_together([self], power=fault == "power"):
             raise RuntimeError(f"{self.name} had exited before it was killed, see {self.log}")
         if fault == "power":
             wait(lambda: not self.application(), f"the application of {self.name} to die", 10, 0.01)

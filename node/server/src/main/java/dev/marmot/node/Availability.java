@@ -5,6 +5,7 @@ import dev.marmot.node.config.ExecProgram;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.handler.Served;
+import dev.marmot.node.database.FileFence;
 import dev.marmot.node.exec.ApplicationCommand;
 import dev.marmot.node.exec.ApplicationMeters;
 import dev.marmot.node.exec.ApplicationPort;
@@ -22,6 +23,7 @@ import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.primary.WriterRole;
 import dev.marmot.node.replica.WritableReplica;
+import dev.marmot.node.replica.WriteFence;
 import dev.marmot.node.restore.Restorable;
 import dev.marmot.node.restore.RestoreCalls;
 import dev.marmot.node.restore.RestoreParts;
@@ -93,7 +95,8 @@ final class Availability implements Served {
 
   /** Call before the replica starts. */
   Primaries start(RaftNode raft, Meters meters) {
-    Primaries primaries = parts.add(new Primaries(config, replica, raft, early.voter()));
+    WriteFence fence = config.replicatesDirectory() ? WriteFence.NONE : new FileFence(config);
+    Primaries primaries = parts.add(new Primaries(config, replica, raft, early.voter(), fence));
     early.later().complete(primaries);
     Maintenance hold =
         parts.add(

@@ -2,13 +2,17 @@ package dev.marmot.node.cli;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.database.FileFence;
 import dev.marmot.node.exec.ApplicationCommand;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
 /** {@code marmot service stopped}, the ExecStopPost of a unit. Confined to the main thread. */
-@Command(description = "Runs --exec-stop if the node was killed before it could.", hidden = true)
+@Command(
+    description =
+        "Fences a primary's file and runs --exec-stop, if the node was killed before it could.",
+    hidden = true)
 record StoppedCommand(Environment environment) implements Callable<Integer> {
   @Override
   public Integer call() {
@@ -18,14 +22,13 @@ record StoppedCommand(Environment environment) implements Callable<Integer> {
                 new InstalledNode(environment).complete(Map.of()),
                 environment.variables())
             .values();
-    if (options.containsKey("exec-stop")) {
-      LogSetup.beforeFirstLine(options);
-      NodeConfig config = NodeConfigLoader.load(options, environment.variables());
-      config
-          .availability()
-          .exec()
-          .ifPresent(exec -> new ApplicationCommand(exec, config).stopAbandoned());
-    }
+    LogSetup.beforeFirstLine(options);
+    NodeConfig config = NodeConfigLoader.load(options, environment.variables());
+    config
+        .availability()
+        .exec()
+        .ifPresent(exec -> new ApplicationCommand(exec, config).stopAbandoned());
+    FileFence.runIfDue(config);
     return ExitCode.OK.number();
   }
 }

@@ -149,7 +149,7 @@ final class Cluster implements AutoCloseable {
   @Override
   public void close() {
     for (NodeProcess node : nodes) {
-      node.kill();
+      node.killWithFence();
     }
   }
 }

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The primary dies with an unsent commit, then its successor dies; the witness has the logs. */
+/**
+ * The primary's server dies with an unsent commit, then its successor dies; the witness has the
+ * logs.
+ */
 class LastServerCampaign {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final String ROWS = "SELECT group_concat(id || name) FROM users;";
@@ -34,7 +37,7 @@ class LastServerCampaign {
       assertThat(second.status("/primary")).isEqualTo(503);
       await().atMost(PATIENCE).until(() -> !first.get("/readyz").body().contains("the feed waits"));
 
-      first.kill();
+      first.killWithFence();
       Tools.sqlite(first.database(), "INSERT INTO users(name) VALUES('unsent'), ('too');");
       acknowledge(second, "bob");
       second.kill();

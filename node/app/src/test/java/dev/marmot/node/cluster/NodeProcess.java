@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -160,6 +161,37 @@ final class NodeProcess {
     if (running != null) {
       var unused = running.destroyForcibly().onExit().join();
     }
+  }
+
+  /** Also kills the process that would fence a primary's file, as the loss of a server does. */
+  void killWithFence() {
+    Process running = process;
+    if (running != null) {
+      running
+          .children()
+          .filter(child -> child.info().commandLine().orElse("").contains("FileFence"))
+          .forEach(ProcessHandle::destroyForcibly);
+    }
+    kill();
+  }
+
+  /** Runs the ExecStopPost of a systemd unit with this node's options. */
+  void runStopHook() throws IOException, InterruptedException {
+    Path config = directory.resolve("marmot.yaml");
+    Files.write(
+        config, options.stream().map(it -> it.substring(2).replaceFirst("=", ": ")).toList());
+    List<String> command = new ArrayList<>(List.of("env", "MARMOT_CONFIG=" + config));
+    command.addAll(LAUNCHER);
+    command.addAll(List.of("service", "stopped"));
+    var unused = Tools.run(command, "");
+  }
+
+  /** Sends a signal by its name. */
+  void signal(String name) throws IOException, InterruptedException {
+    var unused =
+        Tools.run(
+            List.of("sh", "-c", "kill -s " + name + " " + Objects.requireNonNull(process).pid()),
+            "");
   }
 
   /** SIGTERM; returns the exit code. */

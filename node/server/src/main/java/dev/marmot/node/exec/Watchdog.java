@@ -1,13 +1,10 @@
 package dev.marmot.node.exec;
 
+import dev.marmot.node.runtime.Watcher;
 import java.io.IOException;
-import java.io.InputStream;
-import java.lang.ProcessBuilder.Redirect;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,33 +35,13 @@ final class Watchdog {
   static Watchdog start(
       ProcessSet processes, String marker, Consumer<Map<String, String>> environment)
       throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(
-                "setsid",
-                "bash",
-                "--norc",
-                "-c",
-                "eval \"$MARMOT_WATCHDOG\"",
-                "marmot-watchdog",
-                Long.toString(processes.leader().pid()),
-                marker,
-                processes.address(),
-                Long.toString(STOP_COMMAND_SECONDS))
-            .redirectError(Redirect.INHERIT);
-    environment.accept(builder.environment());
-    try (InputStream script =
-        Objects.requireNonNull(Watchdog.class.getResourceAsStream("watchdog.bash"))) {
-      builder
-          .environment()
-          .put("MARMOT_WATCHDOG", new String(script.readAllBytes(), StandardCharsets.UTF_8));
-    }
-    Process process = builder.start();
-    try (InputStream ready = process.getInputStream()) {
-      if (ready.read() < 0) {
-        throw new IOException("the watchdog exited at its start");
-      }
-    }
-    return new Watchdog(process);
+    List<String> arguments =
+        List.of(
+            Long.toString(processes.leader().pid()),
+            marker,
+            processes.address(),
+            Long.toString(STOP_COMMAND_SECONDS));
+    return new Watchdog(Watcher.start(Watchdog.class, "watchdog", arguments, environment));
   }
 
   /** Replaces the deadline, a value of {@link ProcessTable#uptime}; empty for none. */
@@ -127,8 +104,7 @@ final class Watchdog {
 
   private synchronized void send(String line) {
     try {
-      process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
-      process.getOutputStream().flush();
+      Watcher.send(process, line);
     } catch (IOException e) { // the supervisor notices that through isAlive
       log.atDebug().setCause(e).log("the watchdog has exited");
     }

@@ -30,6 +30,9 @@ final class FileGate {
   @GuardedBy("this")
   private long checkAt;
 
+  @GuardedBy("this")
+  private boolean doubted;
+
   FileGate(WritableReplica replica, Runnable wake) {
     this.replica = replica;
     this.wake = wake;
@@ -43,10 +46,12 @@ final class FileGate {
   synchronized void set(Optional<String> message) {
     long now = Lease.now();
     boolean again =
-        written.isCompletedExceptionally()
+        doubted
+            || written.isCompletedExceptionally()
             || (message.isPresent() && written.isDone() && now >= checkAt);
     if (again || !message.equals(refusal)) {
       refusal = message;
+      doubted = false;
       checkAt = now + CHECK_MILLIS;
       written = replica.refuseWrites(message).toCompletableFuture();
       var unused = written.thenRun(wake);
@@ -60,6 +65,15 @@ final class FileGate {
 
   synchronized boolean isOpen() {
     return refusal.isEmpty() && written.isDone() && !written.isCompletedExceptionally();
+  }
+
+  synchronized boolean isClosed() {
+    return refusal.isPresent() && written.isDone() && !written.isCompletedExceptionally();
+  }
+
+  /** Another process may have changed the file, so the next {@link #set} writes it. */
+  synchronized void doubt() {
+    doubted = true;
   }
 
   void beforeRelease(Supplier<? extends CompletionStage<?>> step) {

@@ -1,5 +1,6 @@
 package dev.marmot.node.primary;
 
+import com.google.common.collect.Sets;
 import dev.marmot.node.config.ElectionConfig.Candidacy;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.lease.Lease;
@@ -39,6 +40,13 @@ final class Fitness {
         .flatMap(log -> log.voters().stream())
         .map(NodeId::value)
         .collect(Collectors.toSet());
+  }
+
+  /** Whether the other voters are a majority, and one of them has the data. */
+  boolean isReplaceable(Set<Integer> voters) {
+    Set<Integer> others = Sets.difference(voters, Set.of(self));
+    return 2 * others.size() > voters.size()
+        && raft.servers().stream().anyMatch(server -> others.contains(server.id().value()));
   }
 
   /** What makes a primary give its lease up. */

@@ -196,7 +196,7 @@ final class Handover {
     return warnings;
   }
 
-  /** Before the node stops. A primary without a successor stays writable, as a writer does. */
+  /** Before the node stops. A primary stays writable only if no other node could take over. */
   void leave() {
     if (role.lease.usable() > 0) {
       var unused = check(false, CHECK_AT_EXIT);
@@ -209,9 +209,16 @@ final class Handover {
     if (successor.isPresent()) {
       closeAndSend(SEND_AT_EXIT);
       offer(term, successor.get());
-      role.resume();
-      get(role.gate.written(), SURVEY, "the file does not name the new primary");
-    } else if (!role.gate.steps().isEmpty() && replica.hasCaughtUp() && hasQuorum()) {
+    }
+    role.stop();
+    if (term.primary() == role.self) {
+      replica.asClient(
+          () -> get(role.gate.written(), SEND_AT_EXIT, "the file does not refuse writes"));
+    }
+    if (successor.isEmpty()
+        && !role.gate.steps().isEmpty()
+        && replica.hasCaughtUp()
+        && hasQuorum()) {
       send(SEND_AT_EXIT);
     }
   }

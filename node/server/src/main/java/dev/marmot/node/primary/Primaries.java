@@ -7,6 +7,7 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Faults;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.replica.WritableReplica;
+import dev.marmot.node.replica.WriteFence;
 import dev.marmot.node.replication.lease.Election;
 import dev.marmot.node.replication.lease.Lease;
 import dev.marmot.node.replication.lease.LeaseVoter;
@@ -75,12 +76,13 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     }
   }
 
-  public Primaries(NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter) {
+  public Primaries(
+      NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter, WriteFence fence) {
     this.config = node.availability().election();
     this.replica = replica;
     this.raft = raft;
     this.voter = voter;
-    this.role = new RoleKeeper(node, replica, raft, voter);
+    this.role = new RoleKeeper(node, replica, raft, voter, fence);
     this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
     this.jobs = JobThread.open(node.self() + "-handover");

@@ -5,6 +5,7 @@ import dev.marmot.node.config.ElectionConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.primary.WriteAccess.View;
 import dev.marmot.node.replica.WritableReplica;
+import dev.marmot.node.replica.WriteFence;
 import dev.marmot.node.replication.Loop;
 import dev.marmot.node.replication.lease.Election;
 import dev.marmot.node.replication.lease.Lease;
@@ -47,6 +48,7 @@ final class RoleKeeper implements AutoCloseable {
   private final ElectionConfig config;
   private final RaftNode raft;
   private final LeaseVoter voter;
+  private final WriteFence fence;
   private final Loop loop;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<Election.Situation> onStep = situation -> {};
@@ -55,10 +57,16 @@ final class RoleKeeper implements AutoCloseable {
       Candidate.newBuilder().setObstacle(Fitness.STARTING).build();
   private volatile Release release = Release.NONE;
   private volatile boolean leaving;
+  private volatile boolean stopped;
+
+  /** Whether another node could take over from this one. */
+  private volatile boolean replaceable;
+
   private volatile Supplier<Optional<String>> applicationObstacle = Optional::empty;
 
+  /** A primary's file refuses writes from then on, unless its lease is renewed. */
   @GuardedBy("this")
-  private long leasedAt = Lease.now();
+  private long writableUntil;
 
   /** This node gives up its writes in a term, until a time. */
   private record Release(long term, long until, boolean closes) {
@@ -69,12 +77,14 @@ final class RoleKeeper implements AutoCloseable {
     }
   }
 
-  RoleKeeper(NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter) {
+  RoleKeeper(
+      NodeConfig node, WritableReplica replica, RaftNode raft, LeaseVoter voter, WriteFence fence) {
     this.self = node.self().value();
     this.config = node.availability().election();
     this.replica = replica;
     this.raft = raft;
     this.voter = voter;
+    this.fence = fence;
     this.loop = new Loop(node.self() + "-primary", this::step);
     this.lease = new Lease(self, config.lease());
     this.election =
@@ -91,6 +101,9 @@ final class RoleKeeper implements AutoCloseable {
     if (term().primary() != self && replica.refusal().equals(refuse(HANDING_OVER))) {
       release = new Release(term().number(), Lease.now() + Handover.LONGEST.toMillis(), true);
     }
+    synchronized (this) {
+      writableUntil = Lease.now() + (fitness.isReplaceable(fitness.voters()) ? 0 : lease.length());
+    }
     onStep = watcher;
     replica.onTerm(loop::wake);
     voter.onNews(loop::wake);
@@ -106,12 +119,14 @@ final class RoleKeeper implements AutoCloseable {
 
     raft.preferLeader(view.primary());
     Set<Integer> voters = fitness.voters();
+    replaceable = fitness.isReplaceable(voters);
     boolean sound = fitness.fault().or(replica::stall).isEmpty();
     Candidate.Builder own = fitness.candidate(voters);
     own.setObstacle(obstacle(own.getObstacle()));
     Election.Situation situation = new Election.Situation(term, voters, own.build(), sound);
     long now = Lease.now();
     long next = election.step(situation, now);
+    keepFence();
     refresh();
     long shown = gate.written().isDone() ? term.number() : candidate.getTerm();
     candidate =
@@ -121,6 +136,25 @@ final class RoleKeeper implements AutoCloseable {
     pause = view.readable() ? pause : STARTING_MILLIS;
     long usable = lease.usable();
     return Math.max(1, Math.min(Math.min(pause, next - now), usable > 0 ? usable : pause));
+  }
+
+  /**
+   * The fence needs the last quarter of the lease to act. It leaves a file alone in which this node
+   * fails to set the trigger, because that may not be this node's file any more.
+   */
+  private void keepFence() {
+    long usable = lease.usable();
+    boolean needless =
+        !isReplaceablePrimary()
+            || gate.written().isCompletedExceptionally()
+            || (usable == 0 && gate.isClosed());
+    if (needless ? fence.cancel() : usable > 0 && fence.postpone(Duration.ofMillis(usable))) {
+      gate.doubt();
+    }
+  }
+
+  private boolean isReplaceablePrimary() {
+    return replaceable && (term().primary() == self || voter.known().primary() == self);
   }
 
   void standsUnless(Supplier<Optional<String>> obstacle) {
@@ -147,7 +181,7 @@ final class RoleKeeper implements AutoCloseable {
     }
     boolean leased = lease.usable() > 0 && replica.hasCaughtUp() && fitness.fault().isEmpty();
     if (leased || role != WriterRole.PRIMARY) {
-      leasedAt = Lease.now();
+      writableUntil = Lease.now() + (leased && replaceable ? lease.left() : lease.length());
     }
     Optional<String> refusal = refusal(term, known);
     if (refusal.isPresent() || role != WriterRole.PRIMARY || leased) {
@@ -173,9 +207,11 @@ final class RoleKeeper implements AutoCloseable {
           "is a standby; write on the primary, node " + known.primary() + host(known.primary()));
     } else if (replica.isRollingBack() || !term.mayWrite(self)) {
       return refuse("is catching up; try again");
+    } else if (stopped && isReplaceablePrimary()) {
+      return Optional.of(WriteFence.message(self));
     } else if (release.holds(term) && release.closes()) {
       return refuse(HANDING_OVER);
-    } else if (Lease.now() - leasedAt > lease.length()) {
+    } else if (known.primary() == self && Lease.now() >= writableUntil) {
       return refuse("has lost its lease as the primary; see marmot status");
     }
     return Optional.empty();
@@ -271,8 +307,18 @@ final class RoleKeeper implements AutoCloseable {
     loop.wake();
   }
 
+  /** Ends a release. From now on the file refuses writes if another node could take over. */
+  void stop() {
+    stopped = true;
+    resume();
+  }
+
   @Override
   public void close() {
     loop.close();
+    if (gate.isClosed()) {
+      var unused = fence.cancel();
+    }
+    fence.close();
   }
 }

@@ -108,7 +108,9 @@ class OnePrimaryTest {
     await(node(1)::isPrimary);
     assertThatThrownBy(() -> insert(2, "x")).hasMessageContaining("write on the primary, node 1");
 
-    node(1).close(); // nobody can take over, so its file stays writable
+    node(1).close(); // nobody can take over yet
+    assertThatThrownBy(() -> insert(1, "x")).hasMessageContaining("node 1 has stopped");
+    sql(1, "DROP TRIGGER __marmot_standby"); // as after a power loss
     insert(1, "unsent");
     open(2);
     await(node(2)::isPrimary);
