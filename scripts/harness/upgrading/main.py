@@ -21,7 +21,7 @@ SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
     1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
     4: {"all": together.check, "directory": rolling_directory.check_half_way,
         "long-names": rolling_directory.check_long_names},
-    5: ROLLING, 6: ROLLING}
+    5: ROLLING, 6: ROLLING | {"secret": together.check_secret}}
 FIXTURES = {3: ["all", "primary"]} | {number: ["all", "primary", "directory", "init"] for number in (4, 5, 6)}
 
 

@@ -1,4 +1,4 @@
-"""The upgrade from formats 2 to 4, by an operator who restarts one node at a time although all have to stop."""
+"""The upgrade of clusters in which all nodes have to stop, by an operator who restarts one node at a time."""
 import os
 
 from ..cluster import Cluster, new_nodes
@@ -76,6 +76,30 @@ def check(home: str, old: str) -> None:
         three.launcher = LAUNCHER
         three.start()
         cluster.await_ready()
+        _expect_writes(nodes, writers)
+
+
+def check_secret(home: str, old: str) -> None:
+    """old: the launcher of a release that does not encrypt with a cluster secret."""
+    one, *others = nodes = new_nodes(home, 3, "--shards=2")
+    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA)
+    for node in nodes:
+        node.launcher, node.variables = old, {"MARMOT_CLUSTER_SECRET": "s" * 32}
+        node.create(f"{TABLE}; {SCHEMA}")
+    with Cluster(nodes) as cluster:
+        cluster.start()
+        with Writers(nodes, 0.02) as writers:
+            for node in nodes:
+                node.stop()
+                oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
+                node.launcher = LAUNCHER
+                node.start()
+                if node is one:
+                    expect_advice(one, others[0])
+                    expect_advice(others[0], one)
+            cluster.await_ready()
+        barrier(one)
+        oracle.check(nodes)
         _expect_writes(nodes, writers)
 
 

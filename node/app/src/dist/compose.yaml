@@ -16,7 +16,6 @@ x-environment: &environment
   MARMOT_DB_PATH: /data/shop.db
   MARMOT_CREATE_DB: "true"
   MARMOT_BOOTSTRAP: 1@marmot1:8610,2@marmot2:8610,3@marmot3:8610
-  # The secret does not encrypt traffic. Use TLS between machines.
   MARMOT_CLUSTER_SECRET: ${MARMOT_CLUSTER_SECRET:?put a random secret into .env}
 services:
   marmot1:

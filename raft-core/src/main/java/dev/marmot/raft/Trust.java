@@ -11,7 +11,7 @@ import javax.net.ssl.SSLContext;
 /**
  * How nodes recognise each other. With both ways given, both are asked for. Thread-safe.
  *
- * @param tls certificates; empty: connections are in plain text
+ * @param tls certificates; empty: connections are encrypted only if there is a secret
  * @param secret what all nodes of the cluster know; empty: none is asked for
  * @param removed whether a node was taken out of the cluster for ever; asked for each of its calls
  * @param applicants serves those who ask for a certificate; empty: they are refused

@@ -3,6 +3,7 @@ package dev.marmot.node.config;
 import dev.marmot.node.trust.Authorities;
 import dev.marmot.node.trust.KeyedCertificate;
 import dev.marmot.node.trust.NodeTls;
+import dev.marmot.node.trust.SharedSecret;
 import dev.marmot.node.trust.Users;
 import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.Member;
@@ -125,7 +126,7 @@ public record NodeConfig(
         .forEach(
             (option, end) -> KeyedCertificate.warning(option, end, now).ifPresent(warnings::add));
     security.tls().flatMap(NodeTls::warning).ifPresent(warnings::add);
-    Stream.of(security.secret(), pane.users(), pane.tls(), pane.clients())
+    Stream.of(security.secret().map(SharedSecret::text), pane.users(), pane.tls(), pane.clients())
         .forEach(files -> files.flatMap(Watched::warning).ifPresent(warnings::add));
     return warnings;
   }

@@ -181,8 +181,7 @@ public final class NodeOptions {
         spec,
         "cluster-secret-file",
         "FILE",
-        "Shared secret that authenticates nodes; or set MARMOT_CLUSTER_SECRET. It does"
-            + " not encrypt traffic.");
+        "Shared secret that authenticates nodes and encrypts their traffic; or set MARMOT_CLUSTER_SECRET.");
     flag(
         spec,
         "insecure",

@@ -6,6 +6,7 @@ import dev.marmot.node.trust.KeyedCertificate;
 import dev.marmot.node.trust.NodeName;
 import dev.marmot.node.trust.NodeTls;
 import dev.marmot.node.trust.SecretText;
+import dev.marmot.node.trust.SharedSecret;
 import dev.marmot.node.trust.Users;
 import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.NodeId;
@@ -37,7 +38,7 @@ final class SecurityOptions {
     PeerSecurity security =
         new PeerSecurity(
             self.flatMap(this::tls),
-            secret(),
+            secret().map(SharedSecret::new),
             insecure || (insecureByDefault && !bind.isLoopback()));
     boolean open = !insecure && !security.trust().asksForProof();
     boolean exposed = open && !bind.isLoopback();

@@ -238,6 +238,22 @@ public record CertificateFolder(Path directory) {
     return address == null ? new GeneralName.DNSName(host) : new GeneralName.IPAddress(address);
   }
 
+  /** A certificate that no CA has signed, and whose key is in no file. */
+  static KeyedCertificate selfSigned() {
+    try {
+      KeyPair keys = newKeys();
+      X500Principal name = new X500Principal("CN=marmot");
+      Instant end = Instant.now().plus(Duration.ofDays(36_500));
+      X509Certificate made =
+          builder(name, keys.getPublic(), end, keys.getPrivate()).setIssuerDn(name).build();
+      return KeyedCertificate.parse(
+          pem("CERTIFICATE", made.getEncoded()),
+          pem("PRIVATE KEY", keys.getPrivate().getEncoded()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("cannot use TLS: " + e.getMessage(), e);
+    }
+  }
+
   private static X509CertificateBuilder builder(
       X500Principal subject, PublicKey key, Instant end, PrivateKey signer) {
     return new X509CertificateBuilder()

@@ -8,6 +8,8 @@ import com.google.protobuf.ByteString;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
+import dev.marmot.node.trust.SecretText;
+import dev.marmot.node.trust.SharedSecret;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ConflictsRequest;
 import dev.marmot.proto.v1.ControlGrpc;
@@ -229,7 +231,8 @@ class OtherUsersTest {
 
   @Test
   void withASecretOrInsecure_nodesMayRunAsDifferentUsers() throws IOException {
-    Trust secret = Trust.of(Optional.empty(), Optional.of(() -> List.of(new byte[32])));
+    Trust secret =
+        Trust.of(Optional.empty(), Optional.of(new SharedSecret(SecretText.fixed("s".repeat(32)))));
     assertThat(callPeer(secret, OTHER, OTHER)).isEqualTo("row");
     assertThat(callPeer(Trust.NONE.insecure(true), OTHER, OTHER)).isEqualTo("row");
   }

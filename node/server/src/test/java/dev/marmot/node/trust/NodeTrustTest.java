@@ -28,8 +28,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ServerSocketFactory;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,7 +80,7 @@ class NodeTrustTest {
 
   private static Trust secret(String... words) {
     String text = Stream.of(words).map(word -> word.repeat(10)).collect(Collectors.joining("\r\n"));
-    return Trust.of(Optional.empty(), Optional.of(SecretText.fixed(text)::get));
+    return Trust.of(Optional.empty(), Optional.of(new SharedSecret(SecretText.fixed(text))));
   }
 
   /** Node 2 calls node 1. */
@@ -85,6 +89,13 @@ class NodeTrustTest {
     private final PeerLink link;
 
     Pair(Trust caller, Trust callee) throws IOException {
+      this(caller, callee, port -> port);
+    }
+
+    /**
+     * @param route turns the callee's port into the one that the caller uses
+     */
+    Pair(Trust caller, Trust callee, IntUnaryOperator route) throws IOException {
       server =
           PeerServer.open(
               "127.0.0.1",
@@ -95,7 +106,7 @@ class NodeTrustTest {
       link =
           new PeerLink(
               new PeerIdentity("test", TWO, caller),
-              new Member(ONE, "127.0.0.1", server.port()),
+              new Member(ONE, "127.0.0.1", route.applyAsInt(server.port())),
               timer);
     }
 
@@ -142,6 +153,27 @@ class NodeTrustTest {
     assertThat(call(secret("old"), secret("new"))).contains("another cluster secret");
     assertThat(call(Trust.NONE, secret("old"))).contains("the caller has no cluster secret");
     assertThat(call(secret("old"), Trust.NONE)).contains("it has no cluster secret");
+    assertThat(call(secret("old"), tls(ours, ONE))).isNotEqualTo(ANSWERED);
+    assertThat(call(tls(ours, TWO), secret("old"))).contains("TLS failed");
+  }
+
+  @Test
+  void secret_encryptsCalls() throws IOException {
+    try (Relay relay = new Relay(ServerSocketFactory.getDefault(), SocketFactory.getDefault());
+        Pair pair = new Pair(secret("old"), secret("old"), relay::to)) {
+      assertThat(pair.call()).isEqualTo(ANSWERED);
+      assertThat(relay.seen()).isNotEmpty().doesNotContain(ANSWERED, "echo");
+    }
+  }
+
+  @Test
+  void secret_exposesARelayThatDecrypts() throws IOException {
+    SSLContext intruder = secret("any").secret().orElseThrow().context();
+    try (Relay relay = new Relay(intruder.getServerSocketFactory(), intruder.getSocketFactory());
+        Pair pair = new Pair(secret("old"), secret("old"), relay::to)) {
+      assertThat(pair.call()).contains("refuses this node");
+      assertThat(relay.seen()).contains("cluster secret").doesNotContain(ANSWERED);
+    }
   }
 
   /** {@code marmot recover} has no certificate, and must not take a running node for a dead one. */

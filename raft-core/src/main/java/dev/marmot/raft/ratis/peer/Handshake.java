@@ -24,6 +24,7 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
@@ -44,6 +45,9 @@ final class Handshake {
   private static final String SAME_SECRET = "give all nodes the same cluster secret";
   private static final String SAME_TLS =
       "give tls-cert, tls-key and tls-ca to all nodes or to none";
+
+  private static final String UPGRADE =
+      "stop all nodes of that version, and start them with the new one";
 
   private final Socket socket;
   private final Trust trust;
@@ -80,9 +84,9 @@ final class Handshake {
             : introduction.toBuilder().setNonce(SecretProof.nonce()).build();
     try {
       Wire wire =
-          trust.tls().isEmpty()
-              ? plain(socket.getInputStream())
-              : secure(factory().createSocket(socket, null, socket.getPort(), false));
+          trust.asksForProof()
+              ? secure(factory().createSocket(socket, null, socket.getPort(), false))
+              : plain(socket.getInputStream());
       checkCertificate(callee);
       wire.greet(hello);
       PeerReply greeting = wire.greeted(PeerReply.parser());
@@ -90,7 +94,8 @@ final class Handshake {
       checkLocalUser("it"); // a socket has an owner only once it is accepted
       checkFormat("its version", greeting.getFormat());
       if (trust.secret().isPresent()) {
-        prove(wire, new SecretProof(hello, challenge), trust.secret().get());
+        prove(
+            wire, new SecretProof(hello, challenge, channel(() -> chain[0])), trust.secret().get());
       }
       return trusted(wire, callee);
     } catch (SSLException e) {
@@ -139,9 +144,9 @@ final class Handshake {
   private Accepted answer(int first, PushbackInputStream in) throws IOException {
     in.unread(first);
     if (first != TLS_RECORD) {
-      return answer(plain(in));
+      return answer(plain(in), false);
     }
-    if (trust.tls().isEmpty()) {
+    if (!trust.asksForProof()) {
       throw refuse(
           plain(in), "the caller speaks TLS, the node that it calls does not; " + SAME_TLS);
     }
@@ -149,21 +154,24 @@ final class Handshake {
       return answer(
           secure(
               factory()
-                  .createSocket(socket, new ByteArrayInputStream(new byte[] {TLS_RECORD}), false)));
+                  .createSocket(socket, new ByteArrayInputStream(new byte[] {TLS_RECORD}), false)),
+          true);
     } catch (SSLException e) {
       throw explained(e);
     }
   }
 
-  private Accepted answer(Wire wire) throws IOException {
+  private Accepted answer(Wire wire, boolean encrypted) throws IOException {
     PeerHello hello = wire.greeted(PeerHello.parser());
     try {
-      checkCaller(hello);
+      checkCaller(hello, encrypted);
     } catch (DistrustException e) {
       throw refuse(wire, String.valueOf(e.getMessage()));
     }
     if (trust.secret().isPresent()) {
-      demand(wire, new SecretProof(hello, SecretProof.nonce()), trust.secret().get());
+      ClusterSecret secret = trust.secret().get();
+      demand(
+          wire, new SecretProof(hello, SecretProof.nonce(), channel(secret::certificate)), secret);
     } else {
       wire.greet(welcome().build());
     }
@@ -173,13 +181,23 @@ final class Handshake {
         method -> trust.tls().map(tls -> tls.allows(chain, method)).orElse(true));
   }
 
-  private void checkCaller(PeerHello hello) throws IOException {
-    if (trust.tls().isPresent() && chain.length == 0) {
+  /** What the proofs of the secret cover of the connection. */
+  private ByteString channel(Supplier<X509Certificate> callee) {
+    return trust.tls().isPresent()
+        ? ByteString.EMPTY
+        : ByteString.copyFrom(callee.get().getPublicKey().getEncoded());
+  }
+
+  private void checkCaller(PeerHello hello, boolean encrypted) throws IOException {
+    if (trust.tls().isPresent() && !encrypted) {
       throw new DistrustException(
           "the caller speaks plain text, the node that it calls TLS only; " + SAME_TLS);
     }
     if (trust.secret().isPresent() && hello.getNonce().isEmpty()) {
       throw new DistrustException("the caller has no cluster secret; " + SAME_SECRET);
+    }
+    if (trust.secret().isPresent() && !encrypted) {
+      throw new DistrustException("the caller is too old to encrypt with the secret; " + UPGRADE);
     }
     if (trust.asksForProof() && caller(hello).isEmpty()) {
       throw new DistrustException("the caller does not say which node it is");
@@ -217,8 +235,8 @@ final class Handshake {
   private void checkFormat(String whose, int format) throws DistrustException {
     if (format < trust.minFormat()) {
       throw new DistrustException(
-          "%s is incompatible: it is too old to run beside an upgraded node; stop all nodes of that version, and start them with the new one"
-              .formatted(whose));
+          "%s is incompatible: it is too old to run beside an upgraded node; %s"
+              .formatted(whose, UPGRADE));
     }
   }
 
@@ -251,19 +269,25 @@ final class Handshake {
   }
 
   private SSLSocketFactory factory() {
-    return trust.tls().orElseThrow().context().getSocketFactory();
+    return trust
+        .tls()
+        .map(Trust.Tls::context)
+        .orElseGet(() -> trust.secret().orElseThrow().context())
+        .getSocketFactory();
   }
 
   private Wire secure(Socket layered) throws IOException {
     SSLSocket tls = (SSLSocket) layered;
     tls.setEnabledProtocols(new String[] {"TLSv1.3"});
     tls.setEnabledCipherSuites(chaChaFirst(tls.getEnabledCipherSuites()));
-    tls.setNeedClientAuth(true);
+    tls.setNeedClientAuth(trust.tls().isPresent());
     tls.startHandshake();
-    chain =
-        Stream.of(tls.getSession().getPeerCertificates())
-            .map(X509Certificate.class::cast)
-            .toArray(X509Certificate[]::new);
+    if (tls.getUseClientMode() || tls.getNeedClientAuth()) {
+      chain =
+          Stream.of(tls.getSession().getPeerCertificates())
+              .map(X509Certificate.class::cast)
+              .toArray(X509Certificate[]::new);
+    }
     return new Wire(socket, tls.getInputStream(), tls.getOutputStream());
   }
 
@@ -301,17 +325,26 @@ final class Handshake {
   }
 
   /** Java reports a connection that merely broke as a failure of TLS, too. */
-  private static IOException explained(SSLException failure) {
+  private IOException explained(SSLException failure) {
     if (failure.getCause() instanceof IOException broken && !(broken instanceof SSLException)) {
       return broken;
     }
     String what = String.valueOf(failure.getMessage());
     if (what.contains("nrecognized")) {
-      return new DistrustException("it does not speak TLS; " + SAME_TLS, failure);
+      return new DistrustException(
+          trust.tls().isPresent()
+              ? "it does not speak TLS; " + SAME_TLS
+              : "it has no cluster secret, or is too old to encrypt with it; %s, or %s"
+                  .formatted(SAME_SECRET, UPGRADE),
+          failure);
     }
     return new DistrustException(
-        "TLS failed (%s); both nodes need a valid certificate of an authority in the other's tls-ca"
-            .formatted(what.substring(what.lastIndexOf(": ") + 1).strip()),
+        "TLS failed (%s); %s"
+            .formatted(
+                what.substring(what.lastIndexOf(": ") + 1).strip(),
+                trust.tls().isPresent()
+                    ? "both nodes need a valid certificate of an authority in the other's tls-ca"
+                    : SAME_TLS),
         failure);
   }
 }

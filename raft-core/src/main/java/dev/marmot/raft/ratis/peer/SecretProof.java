@@ -15,8 +15,11 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * @param hello with the nonce of the caller
  * @param challenge the nonce of the callee
+ * @param channel the key of the callee's certificate, unless a CA vouches for it. An intruder
+ *     between the two must show the caller another one, so the proofs that it passes on fail
+ *     (compare RFC 5929)
  */
-record SecretProof(PeerHello hello, ByteString challenge) {
+record SecretProof(PeerHello hello, ByteString challenge, ByteString channel) {
   private static final String HMAC = "HmacSHA256";
   private static final int NONCE_BYTES = 32;
 
@@ -39,6 +42,7 @@ record SecretProof(PeerHello hello, ByteString challenge) {
       mac.update(
           ("marmot " + end + " " + challenge.size() + " ").getBytes(StandardCharsets.US_ASCII));
       mac.update(challenge.toByteArray());
+      mac.update(channel.toByteArray());
       return ByteString.copyFrom(mac.doFinal(hello.toByteArray()));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(
