@@ -10,6 +10,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -106,7 +107,10 @@ final class BackupWriter {
       switch (entry.getKind()) {
         case DIRECTORY -> Files.createDirectory(place);
         case LINK -> Files.createSymbolicLink(place, Path.of(entry.getTarget()));
-        default -> Files.createFile(place);
+        default ->
+            Files.createFile(
+                place,
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       }
     }
     if (FileBlocks.hasContent(entry)) {
