@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param losingOrigin node that wrote it, 0 when it is no longer known
  * @param now a tombstone of the row under the key that it has got, if it is {@link
  *     Reason#RENUMBERED} or {@link Reason#ORPHANED}; of the row that has its children, if it is
- *     {@link Reason#DISPLACED}
+ *     {@link Reason#DISPLACED}; of the row itself, if it {@linkplain #isByRestore lost to a
+ *     restore}
  * @param onlyIfWrittenIn present if the image lost only in case another node wrote it in this
  *     range; a store that can rule that out logs nothing. Never stored
  */
@@ -77,6 +78,11 @@ public record Conflict(
   /** Whether its values are in another row. Only the entry of the node that added them says so. */
   public boolean isAbsorbed() {
     return now.filter(key -> key.edit().isPatch()).isPresent();
+  }
+
+  /** Whether the restore of another entry has replaced the image, on the winning node. */
+  public boolean isByRestore() {
+    return now.isPresent() && (reason == Reason.OVERWRITTEN || reason == Reason.DELETED);
   }
 
   /** The image that lost, and what tells the row's new key, if it has one. */

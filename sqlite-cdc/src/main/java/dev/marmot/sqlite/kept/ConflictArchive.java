@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -182,20 +183,28 @@ public final class ConflictArchive {
     return lacking;
   }
 
-  /** Visits entries with a larger id, oldest first, while the visitor returns true. */
-  public void forEach(long after, Predicate<LoggedConflict> visitor)
+  /**
+   * Visits entries while the visitor returns true.
+   *
+   * @param newestFirst those with a smaller id; otherwise those with a larger one, oldest first
+   */
+  public void forEach(long id, boolean newestFirst, Predicate<LoggedConflict> visitor)
       throws IOException, SQLException {
     boolean[] more = {true};
-    for (Segment segment : segments()) {
-      if (more[0] && segment.entries() > 0 && segment.nextId() - 1 > after) {
+    Predicate<LoggedConflict> noting =
+        entry -> {
+          more[0] = visitor.test(entry);
+          return more[0];
+        };
+    List<Segment> segments = new ArrayList<>(segments());
+    if (newestFirst) {
+      Collections.reverse(segments);
+    }
+    for (Segment segment : segments) {
+      boolean inRange = newestFirst ? segment.firstId() < id : segment.nextId() - 1 > id;
+      if (more[0] && segment.entries() > 0 && inRange) {
         try (Connection connection = connect(segment.file())) {
-          ConflictLog.forEach(
-              connection,
-              after,
-              entry -> {
-                more[0] = visitor.test(entry);
-                return more[0];
-              });
+          ConflictLog.forEach(connection, id, newestFirst, noting);
         }
       }
     }

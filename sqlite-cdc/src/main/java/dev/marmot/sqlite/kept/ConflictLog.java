@@ -48,7 +48,8 @@ public final class ConflictLog implements AutoCloseable {
   /**
    * @param most entries that are kept
    */
-  ConflictLog(Connection connection, InstantSource clock, IntSupplier most) throws SQLException {
+  public ConflictLog(Connection connection, InstantSource clock, IntSupplier most)
+      throws SQLException {
     this.connection = connection;
     this.clock = clock;
     this.most = most;
@@ -87,8 +88,16 @@ public final class ConflictLog implements AutoCloseable {
   /** Entries with a larger id, oldest first, until the caller has enough; on any connection. */
   public static void forEach(Connection connection, long after, Predicate<LoggedConflict> goOn)
       throws SQLException {
-    try (Query query = new Query(connection, ENTRY + " WHERE id>?1 ORDER BY id")) {
-      query.bind(1, after).whileTrue(row -> goOn.test(entry(row)));
+    forEach(connection, after, false, goOn);
+  }
+
+  /** The same, or with {@code newestFirst} the entries with a smaller id. */
+  public static void forEach(
+      Connection connection, long id, boolean newestFirst, Predicate<LoggedConflict> goOn)
+      throws SQLException {
+    String range = newestFirst ? " WHERE id<?1 ORDER BY id DESC" : " WHERE id>?1 ORDER BY id";
+    try (Query query = new Query(connection, ENTRY + range)) {
+      query.bind(1, id).whileTrue(row -> goOn.test(entry(row)));
     }
   }
 

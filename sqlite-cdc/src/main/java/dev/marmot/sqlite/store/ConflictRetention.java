@@ -247,9 +247,9 @@ public final class ConflictRetention {
     }
   }
 
-  synchronized void forEach(long after, Predicate<LoggedConflict> visitor) {
+  synchronized void forEach(long id, boolean newestFirst, Predicate<LoggedConflict> visitor) {
     try {
-      archive.forEach(after, visitor);
+      archive.forEach(id, newestFirst, visitor);
     } catch (IOException | SQLException e) {
       throw new SqliteReplicationException(
           "cannot read the conflict archive %s: %s; move a damaged file away"

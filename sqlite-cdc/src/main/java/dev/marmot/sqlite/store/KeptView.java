@@ -8,10 +8,8 @@ import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.bookkeeping.WriterRetention;
-import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.kept.ConflictLog;
 import dev.marmot.sqlite.kept.HeldRows;
@@ -24,10 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** What is kept beside the tables, for operators and for other nodes. Thread-safe. */
 public final class KeptView {
@@ -107,7 +103,7 @@ public final class KeptView {
 
   /** Like {@link #conflicts}, for the archive, whose entries have ids of their own. */
   public void archivedConflicts(long after, Predicate<LoggedConflict> goOn) {
-    retention.ifPresent(archive -> archive.forEach(after, goOn));
+    retention.ifPresent(archive -> archive.forEach(after, false, goOn));
   }
 
   /** How much there is; cheap. */
@@ -131,6 +127,15 @@ public final class KeptView {
    */
   public void conflicts(long after, Predicate<LoggedConflict> goOn) {
     status().walk("read the conflict log", c -> ConflictLog.forEach(c, after, goOn));
+  }
+
+  /** The same for the entries of the log or the archive with a smaller id, newest first. */
+  public void conflictsBefore(long before, boolean archived, Predicate<LoggedConflict> goOn) {
+    if (archived) {
+      retention.ifPresent(archive -> archive.forEach(before, true, goOn));
+    } else {
+      status().walk("read the conflict log", c -> ConflictLog.forEach(c, before, true, goOn));
+    }
   }
 
   /** The row that is in the place of one that lost; empty when none is. */
@@ -157,25 +162,14 @@ public final class KeptView {
     return found.stream().findFirst();
   }
 
-  /** The tables with rows that reference the row under the same key, by declared foreign keys. */
-  public List<String> referencing(RowImage row) {
-    return status()
-        .withSchema("read the row", (in, schema) -> LosingRows.referencing(in, schema, row));
+  /** Writes entries back, in the name of this node. */
+  public ConflictRestore restore(int self) {
+    return new ConflictRestore(this, file, options, self);
   }
 
-  /**
-   * Writes the losing row of a conflict over the one that is there, as an application would.
-   *
-   * @param id of the entry
-   * @return the row; empty when there is no such entry
-   */
-  public Optional<RowImage> putBack(long id) {
-    return writeLosing(conflict(id, false));
-  }
-
-  /** The same for an entry of the archive. */
-  public Optional<RowImage> putBackArchived(long id) {
-    return writeLosing(conflict(id, true));
+  /** Ends the warnings about the rows of these entries. */
+  void restored(List<ConflictHead> entries) {
+    retention.ifPresent(it -> it.removedRows().restored(entries));
   }
 
   /** Reads the whole conflict log, and the archive if asked. */
@@ -197,61 +191,6 @@ public final class KeptView {
           return true;
         });
     return units;
-  }
-
-  /**
-   * Restores a displaced row with its dependents, in one transaction; see {@link UnitRestore#run}.
-   */
-  public UnitRestore.Result putBackUnit(Conflict root, Map<String, SqliteValue> values) {
-    ConflictUnits units = units(true);
-    List<Conflict> members =
-        units.members(root).stream()
-            .map(
-                it ->
-                    conflict(it.head().id(), it.archived())
-                        .orElseThrow(
-                            () ->
-                                new IllegalArgumentException(
-                                    "its entries are being archived; try again")))
-            .toList();
-    UnitRestore.Result result =
-        status()
-            .withSchema(
-                "write the rows",
-                (in, schema) ->
-                    Waiting.immediately(
-                        in,
-                        "write the rows",
-                        () -> new UnitRestore(in, schema, units).run(root, values, members)));
-    Set<Long> restored =
-        result.dependents().stream().map(it -> it.losing().keyHash()).collect(Collectors.toSet());
-    List<ConflictHead> heads = new ArrayList<>(List.of(head(0, root)));
-    units.entries(root).stream()
-        .filter(it -> restored.contains(it.keyHash()))
-        .forEach(it -> heads.add(it.head()));
-    retention.ifPresent(it -> it.removedRows().restored(heads));
-    return result;
-  }
-
-  private Optional<RowImage> writeLosing(Optional<Conflict> found) {
-    Optional<RowImage> losing = found.map(Conflict::losing);
-    losing.ifPresent(
-        row -> {
-          var unused =
-              status()
-                  .withSchema(
-                      "write the row",
-                      (in, schema) ->
-                          Waiting.immediately(
-                              in,
-                              "write the row",
-                              () -> {
-                                LosingRows.putBack(in, schema, found.get());
-                                return true;
-                              }));
-          retention.ifPresent(it -> it.removedRows().restored(List.of(head(0, found.get()))));
-        });
-    return losing;
   }
 
   /**

@@ -32,7 +32,7 @@ final class LosingRows {
 
   private LosingRows() {}
 
-  private static Optional<TableSchema> table(DatabaseSchema schema, RowImage image) {
+  static Optional<TableSchema> table(DatabaseSchema schema, RowImage image) {
     return schema.all().stream()
         .filter(table -> Sql.fold(table.name()).equals(Sql.fold(image.table())))
         .filter(table -> RowReader.keyArity(table) == image.key().size())
@@ -42,11 +42,18 @@ final class LosingRows {
   /** The row under the same key; empty when there is none, or no such table. */
   static Optional<RowImage> present(Connection connection, DatabaseSchema schema, RowImage losing)
       throws SQLException {
+    return present(connection, schema, losing, MOST_BYTES);
+  }
+
+  /** The same; of a row with more bytes, only the key. */
+  static Optional<RowImage> present(
+      Connection connection, DatabaseSchema schema, RowImage losing, long mostBytes)
+      throws SQLException {
     Optional<TableSchema> table = table(schema, losing);
     if (table.isEmpty()) {
       return Optional.empty();
     }
-    try (RowReader reader = new RowReader(connection, table.get(), MOST_BYTES)) {
+    try (RowReader reader = new RowReader(connection, table.get(), mostBytes)) {
       StoredRow row = reader.find(losing.key());
       return Optional.ofNullable(row).map(found -> found.image(table.get().shape(), 0));
     }
@@ -83,23 +90,29 @@ final class LosingRows {
   /** Writes the row, or deletes it when that is what lost; the application's triggers fire. */
   static void putBack(Connection connection, DatabaseSchema schema, Conflict conflict)
       throws SQLException {
-
-    // The other columns of a merged row have not lost, and may have newer values.
-    List<String> lost = ROW_STAYS.contains(conflict.reason()) ? conflict.lostColumns() : List.of();
+    List<String> lost = lostColumns(conflict);
     RowImage losing = conflict.losing();
-    boolean rowStays = !lost.isEmpty() || conflict.reason() == Conflict.Reason.EQUAL;
     Optional<TableSchema> table = table(schema, losing);
-    if (rowStays
-        && table.isPresent()
-        && table.get().columns().size() > losing.shape().columns().size()
-        && table.get().columns().containsAll(losing.shape().columns())) {
+    if (table.isPresent() && isPartial(table.get(), conflict)) {
       update(connection, table.get(), losing, lost.isEmpty() ? losing.shape().columns() : lost);
     } else {
       write(connection, schema, losing, lost);
     }
   }
 
-  /** For an entry that lacks large values, or columns that were added since. */
+  /** None if the whole row lost. The other columns of a merged row may have newer values. */
+  static List<String> lostColumns(Conflict conflict) {
+    return ROW_STAYS.contains(conflict.reason()) ? conflict.lostColumns() : List.of();
+  }
+
+  /** Whether its row has stayed, and the entry lacks large values or columns that were added. */
+  static boolean isPartial(TableSchema table, Conflict conflict) {
+    List<String> columns = conflict.losing().shape().columns();
+    return (!lostColumns(conflict).isEmpty() || conflict.reason() == Conflict.Reason.EQUAL)
+        && table.columns().size() > columns.size()
+        && table.columns().containsAll(columns);
+  }
+
   private static void update(
       Connection connection, TableSchema table, RowImage losing, List<String> columns)
       throws SQLException {

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,6 +83,12 @@ final class ConflictRetentionTest {
     }
   }
 
+  /** Returns the row that was in its place. */
+  private Optional<RowImage> restoreArchived(long id) {
+    Conflict entry = store.kept().conflict(id, true).orElseThrow();
+    return store.kept().restore(1).row(entry, false, Optional.empty()).result();
+  }
+
   private void trim() {
     while (retention.step(id -> id <= sharedUpTo)) {
       assertThat(table()).hasSizeGreaterThanOrEqualTo(3);
@@ -128,9 +135,12 @@ final class ConflictRetentionTest {
 
     assertThat(table()).containsExactly(6L, 7L, 8L);
     assertThat(archive()).containsExactly(1L, 2L);
+    List<Long> newestFirst = new ArrayList<>();
+    store.kept().conflictsBefore(3, true, entry -> newestFirst.add(entry.id()));
+    assertThat(newestFirst).containsExactly(2L, 1L);
     assertThat(store.kept().archiveWarnings()).isEmpty();
     run("DELETE FROM t");
-    assertThat(store.kept().putBackArchived(2)).contains(row);
+    assertThat(restoreArchived(2)).isEmpty();
     assertThat(store.kept().present(row).orElseThrow().values()).isEqualTo(row.values());
   }
 
@@ -251,7 +261,8 @@ final class ConflictRetentionTest {
     restart();
     assertThat(archive()).containsExactly(11L, 12L, 13L);
     assertThat(removed()).contains("(3 in t)");
-    assertThat(store.kept().putBackArchived(1)).isPresent();
+    assertThat(restoreArchived(1)).isEmpty();
+    assertThat(store.kept().present(row)).isPresent();
     assertThat(store.kept().removedRows().dismiss("other")).isZero();
     assertThat(store.kept().removedRows().dismiss("T")).isEqualTo(2);
     restart();

@@ -162,7 +162,7 @@ final class ConflictsCommand extends PaneCommand {
           RowText.printable(entry.getTable()),
           RowText.of(entry.getKeyList())
               + (entry.getNewKeyCount() == 0 ? "" : " now " + RowText.of(entry.getNewKeyList())),
-          entry.getReason(),
+          entry.getReason() + (entry.getByRestore() ? " by a restore" : ""),
           RowText.node(entry.getLosingOrigin()),
           RowText.node(entry.getWinningOrigin()),
           entry.getPosition(),
@@ -192,7 +192,7 @@ final class ConflictsCommand extends PaneCommand {
   /** {@code marmot conflicts restore}. */
   @Command(
       description =
-          "Writes a lost row version back, as a new write. Prints the row that it replaces.",
+          "Writes a lost row version back, as a new write. Logs what it replaces as new conflicts.",
       mixinStandardHelpOptions = true)
   private static final class RestoreConflict extends ReplyCommand {
     @ParentCommand private @Nullable ConflictsCommand parent;
@@ -234,8 +234,19 @@ final class ConflictsCommand extends PaneCommand {
               .setSet(set.stream().map(line -> line + "\n").collect(Collectors.joining()))
               .build();
       RestoreConflictReply reply = node().change(stub -> stub.restoreConflict(request));
-      tell(reply, "restored " + describe(reply));
+      tell(reply, "restored " + describe(reply) + logged(reply.getLoggedList()));
       return ExitCode.OK;
+    }
+
+    /** The ids of one restore have no gaps. */
+    private static String logged(List<Long> ids) {
+      if (ids.isEmpty()) {
+        return "";
+      }
+      return ids.size() == 1
+          ? "; the replaced version is now conflict " + ids.get(0)
+          : "; the %d replaced rows are now conflicts %d to %d"
+              .formatted(ids.size(), ids.get(0), ids.get(ids.size() - 1));
     }
 
     private String describe(RestoreConflictReply reply) {

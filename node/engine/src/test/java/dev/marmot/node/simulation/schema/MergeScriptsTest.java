@@ -215,7 +215,11 @@ final class MergeScriptsTest {
       case "lags" -> lagging.add(node.id);
       case "upgrades" -> lagging.remove(node.id);
       case "declares" -> node.changePolicy(words[2]);
-      case "restores" -> node.store().kept().putBack(node.conflicts().get(0).id());
+      case "restores" ->
+          node.store()
+              .kept()
+              .restore(node.id)
+              .row(node.conflicts().get(0).conflict(), false, Optional.empty());
       case "reunites" -> restoreUnit(node, words[2]);
       case "repairs" -> repair(node, words[2].split(" ", -1));
       case "donates" -> donation = node.donate();
@@ -291,10 +295,10 @@ final class MergeScriptsTest {
             ? Map.of()
             : Map.of(words[0], new SqliteValue.Text(words[1].getBytes(StandardCharsets.UTF_8)));
     if (how.contains(" refused: ")) {
-      assertThatThrownBy(() -> node.store().kept().putBackUnit(root, values))
+      assertThatThrownBy(() -> node.store().kept().restore(node.id).unit(root, values))
           .hasMessageContaining(words[words.length - 1]);
     } else {
-      var unused = node.store().kept().putBackUnit(root, values);
+      var unused = node.store().kept().restore(node.id).unit(root, values);
     }
   }
 

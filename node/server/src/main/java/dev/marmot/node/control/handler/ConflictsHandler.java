@@ -4,6 +4,8 @@ import com.google.common.base.Suppliers;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.Limits;
+import dev.marmot.node.primary.WriteAccess.View;
+import dev.marmot.node.primary.WriterRole;
 import dev.marmot.proto.v1.ConflictArchiveStatus;
 import dev.marmot.proto.v1.ConflictEntry;
 import dev.marmot.proto.v1.ConflictsReply;
@@ -18,6 +20,8 @@ import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.store.ConflictRestore;
+import dev.marmot.sqlite.store.ConflictRestore.Restored;
 import dev.marmot.sqlite.store.ConflictRetention.Usage;
 import dev.marmot.sqlite.store.ConflictUnits;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -31,13 +35,39 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Shows the conflict log. Immutable. */
-record ConflictsHandler(SqliteReplicaStore store) {
+/**
+ * Shows the conflict log, and restores its entries. Immutable.
+ *
+ * @param readOnly says why this node accepts no writes now, and what to do
+ */
+record ConflictsHandler(SqliteReplicaStore store, int self, Supplier<Optional<String>> readOnly) {
   /** A page is cut short when its values are large. */
   static final int PAGE_BYTES = 4 << 20;
 
+  ConflictsHandler(NodeParts node) {
+    this(node.store(), node.config().self().value(), () -> readOnly(node));
+  }
+
+  private static Optional<String> readOnly(NodeParts node) {
+    View view = node.primaries().view();
+    boolean standbysWrite = node.replicator().state().writers().standbyWrites();
+    if (view.role() == WriterRole.WRITER || view.serving() || standbysWrite) {
+      return PrimaryHandler.obstacle(node).map(why -> "this node " + why);
+    }
+    return Optional.of(
+        view.primary()
+            .filter(primary -> !primary.equals(node.config().self()))
+            .map(
+                "this node is a standby; restore it on the primary, %s, which lists it under an id of its own"
+                    ::formatted)
+            .orElse("no primary accepts writes now; try again when `marmot status` names one"));
+  }
+
   ConflictsReply page(ConflictsRequest request) {
     int limit = Limits.page(request.getAfter(), request.getLimit());
+    if (request.getBefore() < 0 || (request.getBefore() > 0 && request.getAfter() > 0)) {
+      throw ClusterFaults.invalid("before: must be the id of an entry, and excludes after");
+    }
     checkReason(request.getReason());
     Charset charset = store.charset();
     KeptCounts counts = store.kept().counts();
@@ -55,13 +85,19 @@ record ConflictsHandler(SqliteReplicaStore store) {
           if (!wanted(request, logged.conflict())) {
             return true;
           }
+          if (reply.getConflictsCount() >= limit || bytes[0] >= PAGE_BYTES) {
+            reply.setMore(true);
+            return false;
+          }
           ConflictEntry entry = entry(logged, new ColumnText(charset));
           reply.addConflicts(entry);
           listed.add(logged.conflict());
           bytes[0] += entry.getSerializedSize();
-          return reply.getConflictsCount() < limit && bytes[0] < PAGE_BYTES;
+          return true;
         };
-    if (archived) {
+    if (request.getBefore() > 0) {
+      store.kept().conflictsBefore(request.getBefore(), archived, collect);
+    } else if (archived) {
       store.kept().archivedConflicts(request.getAfter(), collect);
     } else {
       store.kept().conflicts(request.getAfter(), collect);
@@ -78,7 +114,9 @@ record ConflictsHandler(SqliteReplicaStore store) {
     for (int i = 0; i < listed.size(); i++) {
       ConflictEntry.Builder entry = reply.getConflictsBuilder(i);
       Conflict conflict = listed.get(i);
-      if (request.getPresent()) {
+      if (request.getPreview()) {
+        preview(conflict, entry, new ColumnText(charset));
+      } else if (request.getPresent()) {
         store
             .kept()
             .present(conflict.losing())
@@ -88,6 +126,16 @@ record ConflictsHandler(SqliteReplicaStore store) {
         entry.setDependents(units.get().dependents(conflict));
       }
     }
+  }
+
+  private void preview(Conflict conflict, ConflictEntry.Builder entry, ColumnText text) {
+    ConflictRestore.Preview preview = store.kept().restore(self).preview(conflict);
+    preview.present().ifPresent(row -> entry.addAllPresent(text.values(row)));
+    entry
+        .getPreviewBuilder()
+        .setRowExists(preview.present().isPresent())
+        .setVersion(preview.version())
+        .setObstacle(preview.obstacle().or(readOnly).orElse(""));
   }
 
   static ConflictArchiveStatus archive(SqliteReplicaStore store) {
@@ -123,33 +171,34 @@ record ConflictsHandler(SqliteReplicaStore store) {
   /** An operator wants the row that lost. */
   RestoreConflictReply restore(RestoreConflictRequest request) {
     long id = request.getId();
-    Supplier<ControlException> none =
-        () ->
-            ClusterFaults.invalid(
-                "cannot write the row again: there is no conflict %d on this node; each node has its own ids, see `marmot conflicts`"
-                    .formatted(id));
-    Conflict conflict = store.kept().conflict(id, request.getArchived()).orElseThrow(none);
-    if (request.getUnderWinner() || !request.getSet().isEmpty()) {
-      return restoreUnit(request, conflict);
+    String cannot = "cannot restore conflict " + id + ": ";
+    Conflict conflict =
+        store
+            .kept()
+            .conflict(id, request.getArchived())
+            .orElseThrow(
+                () ->
+                    ClusterFaults.invalid(
+                        "cannot write the row again: there is no conflict %d on this node; each node has its own ids, see `marmot conflicts`"
+                            .formatted(id)));
+    Optional<String> refusal = readOnly.get();
+    if (refusal.isPresent()) {
+      throw new ControlException(Kind.FORBIDDEN, cannot + refusal.get());
     }
-    if (request.getSafe()) {
-      checkParents(id, conflict);
+    try {
+      return request.getUnderWinner() || !request.getSet().isEmpty()
+          ? restoreUnit(request, conflict)
+          : restoreRow(request, conflict);
+    } catch (IllegalArgumentException e) {
+      throw new ControlException(Kind.INVALID, cannot + e.getMessage(), e);
     }
-
-    Optional<RowImage> replaced = store.kept().present(conflict.losing());
-    RowImage row = putBack(request, conflict).orElseThrow(none);
-    ColumnText text = new ColumnText(store.charset());
-    return RestoreConflictReply.newBuilder()
-        .setTable(row.table())
-        .addAllKey(text.key(row))
-        .addAllReplaced(replaced.map(text::values).orElse(List.of()))
-        .build();
   }
 
-  private Optional<RowImage> putBack(RestoreConflictRequest request, Conflict conflict) {
-    long id = request.getId();
+  private RestoreConflictReply restoreRow(RestoreConflictRequest request, Conflict conflict) {
+    Optional<String> version = Optional.of(request.getVersion()).filter(it -> !it.isEmpty());
+    Restored<Optional<RowImage>> restored;
     try {
-      return request.getArchived() ? store.kept().putBackArchived(id) : store.kept().putBack(id);
+      restored = store.kept().restore(self).row(conflict, request.getSafe(), version);
     } catch (SqliteReplicationException e) {
       if (conflict.reason() != Conflict.Reason.DISPLACED
           || !store.kept().collides(conflict.losing())) {
@@ -158,32 +207,40 @@ record ConflictsHandler(SqliteReplicaStore store) {
       throw new ControlException(
           Kind.FAILED,
           "cannot restore conflict %1$d: another row has its UNIQUE value; run `marmot conflicts restore %1$d` with --under-winner or --set COLUMN=VALUE"
-              .formatted(id),
+              .formatted(request.getId()),
           e);
     }
+    ColumnText text = new ColumnText(store.charset());
+    return RestoreConflictReply.newBuilder()
+        .setTable(conflict.losing().table())
+        .addAllKey(text.key(conflict.losing()))
+        .addAllReplaced(restored.result().map(text::values).orElse(List.of()))
+        .addAllLogged(restored.logged())
+        .build();
   }
 
   private RestoreConflictReply restoreUnit(RestoreConflictRequest request, Conflict conflict) {
-    String cannot = "cannot restore conflict " + request.getId() + ": ";
     if (request.getUnderWinner() && !request.getSet().isEmpty()) {
-      throw ClusterFaults.invalid(cannot + "give either --under-winner or --set");
+      throw new IllegalArgumentException("give either --under-winner or --set");
+    }
+    if (!request.getVersion().isEmpty()) {
+      throw new IllegalArgumentException(
+          "a version describes one row; omit it with underWinner or set");
     }
     if (conflict.reason() != Conflict.Reason.DISPLACED) {
-      throw ClusterFaults.invalid(
-          cannot
-              + "--under-winner and --set need a DISPLACED entry; see `marmot conflicts --reason DISPLACED`");
+      throw new IllegalArgumentException(
+          "--under-winner and --set need a DISPLACED entry; see `marmot conflicts --reason DISPLACED`");
     }
-    try {
-      UnitRestore.Result result = store.kept().putBackUnit(conflict, values(request.getSet()));
-      return RestoreConflictReply.newBuilder()
-          .setTable(result.parent().table())
-          .addAllKey(new ColumnText(store.charset()).key(result.parent()))
-          .setDependents(result.dependents().size())
-          .setDependentsLeft(result.left())
-          .build();
-    } catch (IllegalArgumentException e) {
-      throw new ControlException(Kind.INVALID, cannot + e.getMessage(), e);
-    }
+    Restored<UnitRestore.Result> restored =
+        store.kept().restore(self).unit(conflict, values(request.getSet()));
+    UnitRestore.Result result = restored.result();
+    return RestoreConflictReply.newBuilder()
+        .setTable(result.parent().table())
+        .addAllKey(new ColumnText(store.charset()).key(result.parent()))
+        .setDependents(result.dependents().size())
+        .setDependentsLeft(result.left())
+        .addAllLogged(restored.logged())
+        .build();
   }
 
   /** A value is text, which its column's affinity converts. The quotes of a listing are dropped. */
@@ -212,27 +269,6 @@ record ConflictsHandler(SqliteReplicaStore store) {
         .build();
   }
 
-  private void checkParents(long id, Conflict conflict) {
-    String cannot =
-        "cannot restore conflict %d: %s; insert its values as a new row with SQL, or repeat with --force";
-    if (conflict.reason() == Conflict.Reason.ORPHANED) {
-      throw ClusterFaults.invalid(
-          cannot.formatted(
-              id, "the row that it references has lost, and another row may have that key"));
-    }
-    boolean otherRow =
-        conflict.reason() == Conflict.Reason.INSERTED_TWICE
-            || conflict.reason() == Conflict.Reason.RENUMBERED;
-    List<String> children = otherRow ? store.kept().referencing(conflict.losing()) : List.of();
-    if (!children.isEmpty()) {
-      throw ClusterFaults.invalid(
-          cannot.formatted(
-              id,
-              "another row has its key, and would pass its rows in %s to this one"
-                  .formatted(String.join(", ", children))));
-    }
-  }
-
   static ConflictEntry entry(LoggedConflict logged, ColumnText text) {
     Conflict conflict = logged.conflict();
     ConflictEntry.Builder entry =
@@ -247,8 +283,11 @@ record ConflictsHandler(SqliteReplicaStore store) {
             .setPosition(conflict.position())
             .setTombstone(conflict.losing().tombstone())
             .addAllLostColumns(conflict.lostColumns())
-            .setReason(conflict.reason().name());
-    conflict.now().ifPresent(row -> entry.addAllNewKey(text.key(row)));
+            .setReason(conflict.reason().name())
+            .setByRestore(conflict.isByRestore());
+    if (!conflict.isByRestore()) {
+      conflict.now().ifPresent(row -> entry.addAllNewKey(text.key(row)));
+    }
     return entry.build();
   }
 }

@@ -52,10 +52,14 @@ final class HeldRowsHandler {
               if (!ConflictsHandler.fits(request.getTable(), row.held().image().table())) {
                 return true;
               }
+              if (reply.getRowsCount() >= limit || bytes[0] >= ConflictsHandler.PAGE_BYTES) {
+                reply.setMore(true);
+                return false;
+              }
               HeldEntry entry = entry(row.held(), row.sinceMillis(), new ColumnText(charset));
               reply.addRows(entry);
               bytes[0] += entry.getSerializedSize();
-              return reply.getRowsCount() < limit && bytes[0] < ConflictsHandler.PAGE_BYTES;
+              return true;
             });
     return reply.build();
   }

@@ -105,7 +105,7 @@ public final class NodeControl implements ServerControl {
 
   /** The calls about rows that have lost or wait, and about the policy that decides that. */
   private CallHandlers addRowCalls(CallHandlers all) {
-    ConflictsHandler conflicts = new ConflictsHandler(node.store());
+    ConflictsHandler conflicts = new ConflictsHandler(node);
     RemovalsHandler removals = new RemovalsHandler(node);
     PolicyHandler policy = new PolicyHandler(node);
     return all.atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
