@@ -2,16 +2,31 @@
 import { ask, loadSession, may, session, work } from "./api.js";
 import { Charts, DirectoryCharts } from "./charts.js";
 import { canLead, Logs, Member } from "./cluster.js";
-import { Kept, Sinks, Tables } from "./data.js";
+import { Conflicts, restoreQuestion } from "./conflicts.js";
+import { changeSink, Held, Sinks, Tables } from "./data.js";
 import { Directory, hasDirectory } from "./directory.js";
-import { Verdict } from "./health.js";
+import { role, Verdict } from "./health.js";
+import { Missing, useAnswer } from "./lists.js";
 import { count, h, name, time } from "./text.js";
 
 const { useEffect, useRef, useState } = globalThis.preactHooks;
 
-function Events({ events }) {
-  return h("section", { "aria-labelledby": "events" }, h("header", {}, h("h2", { id: "events" }, "Events on this node")),
-    h("div", { class: "card" }, events.length === 0 ? h("p", { class: "empty" }, "No events yet.")
+const SILENCE_MILLIS = 4000;
+const REOPEN_MILLIS = 20_000;
+const KEPT_EVENTS = 1000; // as many as the node keeps
+const SLOW = 5; // long lists are asked for once in so many statuses, and after an action
+const NO_HISTORY = { missing: true, timesMillis: [], nodes: [], tables: [] };
+
+/** The stream does not say that there are no events. */
+function NoEvents({ stamp }) {
+  const { answer, problem } = useAnswer("/api/v1/events?limit=1", stamp);
+  return answer?.events.length === 0 ? h("p", { class: "empty" }, "No events yet.") : h(Missing, { what: "the events", problem });
+}
+
+function Events({ events, stamp }) {
+  return h("section", { "aria-labelledby": "events" }, h("header", {}, h("h2", { id: "events" }, "Events on this node"),
+      events.length === KEPT_EVENTS && h("span", { class: "empty" }, `The newest ${count(KEPT_EVENTS)}. The node's log has the older ones.`)),
+    h("div", { class: "card" }, events.length === 0 ? h(NoEvents, { stamp })
       : h("ul", { class: "events", tabIndex: 0, "aria-label": "events, newest first" }, events.map((event) => h("li", { key: event.id },
           h("time", {}, time(event.timeMillis)),
           h("div", {}, h("span", { class: event.level === "INFO" ? "" : event.level === "WARN" ? "warn" : "bad" }, event.what),
@@ -20,9 +35,17 @@ function Events({ events }) {
 
 // --- what has to be confirmed --------------------------------------------------------------------
 
-function questions(asked, act, close) {
+/** What the status says of the node or Raft group that a question is about. */
+function subject(asked, status) {
+  const member = status.members.find((one) => one.node === asked.node);
+  return JSON.stringify([member && [member.reachable, member.address, role(status, member)], status.logs.find((log) => log.log === asked.log?.log)?.leader]);
+}
+
+/** Returns the title, the explanation, the buttons, and perhaps details. */
+function questions(asked, status, act, close) {
   const node = asked.node && name(asked.node);
-  const run = (done, path) => () => { close(); act(done, (tell) => work(path, tell)); };
+  const answer = (done, what) => () => { close(); act(done, what); };
+  const run = (done, path) => answer(done, (tell) => work(path, tell));
   switch (asked.kind) {
     case "drain": return [`Move all leaders off ${node}?`, "The node keeps replicating. It leads no Raft group until you rebalance or restart it. A primary hands over.",
       [["Drain", "main", run(`${node} is drained.`, `/api/v1/drain?node=${asked.node}`)]]];
@@ -32,31 +55,33 @@ function questions(asked, act, close) {
     case "remove": return [`Permanently remove ${node} from the cluster?`,
       "The node id cannot be reused. Writes that the node has not yet replicated remain only in its database file.",
       [["Remove " + node, "danger", run(`${node} was removed.`, `/api/v1/remove?node=${asked.node}`)]]];
-    case "restore": return [...(asked.merged
-        ? ["Restore the lost columns?", "They replace their current values on all nodes, as a new write. Other columns stay. The current values are not saved in the conflict log."]
-        : ["Restore the losing version?", "It replaces the current row on all nodes, as a new write. The current row is not saved in the conflict log."]),
-      [["Restore", "main", run("Row restored.", `/api/v1/conflicts/restore?id=${asked.entry.id}&safe=true`)]]];
-    case "sink": return [`Replay or remove the sink ${asked.sink}?`, "A replay delivers a snapshot of all rows, then new changes. Events already delivered are kept.",
-      [["Replay", "main", run("Replay started.", `/api/v1/feed/replay?name=${asked.sink}&from=snapshot`)],
-        ["Remove", "danger", run("Sink removed.", `/api/v1/feed/remove?name=${asked.sink}`)]]];
+    case "restore": return restoreQuestion(asked, answer);
+    case "sink": return [`Replay or remove the sink ${asked.sink.name}?`,
+      `It delivers to ${asked.sink.target}. A replay delivers a snapshot of all rows, then new changes. Events already delivered are kept.`,
+      [["Replay", "main", answer("Replay started.", () => changeSink(asked.sink, "replay", "&from=snapshot"))],
+        ["Remove", "danger", answer("Sink removed.", () => changeSink(asked.sink, "remove"))]]];
     case "verify": return ["Verify that all nodes have the same data?", "Verification reads all data on every node. Writes continue meanwhile.",
       [["Verify", "main", () => { close(); act((found) => found.report.equal ? `All nodes have the same ${found.report.directory ? `${count(found.report.files)} files` : `${count(found.report.rows)} rows`}.` : "Nodes differ or did not answer. Run marmot verify for details.",
         (tell) => work("/api/v1/verify", tell)); }]]];
     default: return [`Choose the leader of ${asked.log.name}`, "The node keeps the leadership until it fails or you rebalance.",
-      asked.members.map((member) => {
+      status.members.map((member) => {
         const possible = canLead(member) && member.node !== asked.log.leader;
         return [name(member.node), possible ? "main" : "", () => { close(); asked.move(asked.log, member.node); }, !possible];
       })];
   }
 }
 
-function Question({ asked, act, close }) {
+function Question({ asked, status, live, act, close }) {
   const dialog = useRef(null);
+  const [shown] = useState(subject(asked, status));
   useEffect(() => dialog.current.showModal(), []);
-  const [title, more, answers] = questions(asked, act, close);
-  return h("dialog", { ref: dialog, onClose: close, "aria-labelledby": "question" }, h("h2", { id: "question" }, title), h("p", {}, more),
+  const [title, more, answers, details] = questions(asked, status, act, close);
+  const outdated = !live ? "The page is out of date. Wait until the node answers again."
+    : shown !== subject(asked, status) && `${asked.node ? name(asked.node) : "The leader"} has changed since this was shown. Cancel, and look again.`;
+  return h("dialog", { ref: dialog, onClose: close, "aria-labelledby": "question" }, h("h2", { id: "question" }, title), h("p", {}, more), details,
+    outdated && h("p", { class: "bad", role: "alert" }, outdated),
     h("div", { class: "buttons" }, h("button", { onClick: close }, "Cancel"),
-      answers.map(([words, mood, onClick, disabled]) => h("button", { key: words, class: mood, onClick, disabled }, words))));
+      answers.map(([words, mood, onClick, disabled]) => h("button", { key: words, class: mood, onClick, disabled: disabled || Boolean(outdated) }, words))));
 }
 
 // --- logging in ----------------------------------------------------------------------------------
@@ -84,110 +109,120 @@ function Login({ done }) {
 
 // --- all of it -----------------------------------------------------------------------------------
 
-function App() {
-  const [status, setStatus] = useState(null);
+/** Follows the node's stream. A stream that ends or falls silent is opened again, unless the login has ended. */
+function useStream(loggedOut) {
+  const [seen, setSeen] = useState({ status: null, at: 0, stamp: 0, heads: [] }); // heads: the highest position in each of the last statuses
   const [live, setLive] = useState(true);
-  const [stranger, setStranger] = useState(false);
   const [events, setEvents] = useState([]);
-  const [stamp, setStamp] = useState(0);
-  const [asked, setAsked] = useState(null);
-  const [notice, setNotice] = useState("");
-  const [running, setRunning] = useState(null);
-  const [history, setHistory] = useState({ timesMillis: [], nodes: [], tables: [] });
-  const heads = useRef([]); // the highest position in each of the last statuses; members report theirs a little later
-
   useEffect(() => {
-    if (stranger) return undefined;
     let stream;
-    let again;
-    let silent;
-    const heard = () => {
-      clearTimeout(silent);
-      silent = setTimeout(() => setLive(false), 4000);
-      setLive(true);
+    let timer;
+    let ended = false;
+    const after = (millis, then) => {
+      clearTimeout(timer);
+      if (!ended) timer = setTimeout(then, millis);
     };
-    const listen = async () => {
+    const lost = () => {
+      stream?.close();
+      setLive(false);
+      after(1000, listen);
+    };
+    const watch = () => after(SILENCE_MILLIS, () => { setLive(false); after(REOPEN_MILLIS, lost); });
+    const heard = (status) => {
+      const head = Math.max(-1, ...status.members.map((member) => member.position));
+      setSeen((before) => ({ status, at: Date.now(), stamp: before.stamp + 1, heads: [...before.heads, head].slice(-4) }));
+      setLive(true);
+      watch();
+    };
+    async function listen() {
+      watch();
       try {
-        await loadSession();
-        setStatus(await ask("GET", "/api/v1/status"));
+        await loadSession(AbortSignal.timeout(REOPEN_MILLIS));
       } catch (problem) {
-        if (problem.status === 401) {
-          setStranger(true);
-          return;
-        }
-        setLive(false);
-        again = setTimeout(listen, 1000);
+        if (problem.status === 401) loggedOut(); else lost();
         return;
       }
+      if (ended) return;
       setEvents([]);
       stream = new EventSource("/api/v1/stream");
-      stream.addEventListener("status", (message) => {
-        const now = JSON.parse(message.data);
-        heads.current = [...heads.current, Math.max(-1, ...now.members.map((member) => member.position))].slice(-4);
-        setStatus(now);
-        setStamp((before) => before + 1);
-        heard();
-      });
-      stream.addEventListener("event", (message) => setEvents((before) => [JSON.parse(message.data), ...before].slice(0, 300)));
-      stream.onerror = () => {
-        stream.close();
-        setLive(false);
-        again = setTimeout(listen, 1000);
-      };
-    };
+      stream.addEventListener("status", (message) => heard(JSON.parse(message.data)));
+      stream.addEventListener("event", (message) => setEvents((before) => [JSON.parse(message.data), ...before].slice(0, KEPT_EVENTS)));
+      stream.onerror = lost;
+    }
     listen();
-    return () => { clearTimeout(again); clearTimeout(silent); if (stream) stream.close(); };
-  }, [stranger]);
+    return () => { ended = true; clearTimeout(timer); stream?.close(); };
+  }, []);
+  return { ...seen, live, events };
+}
+
+function Cluster({ status, at, stamp: statuses, heads, live, events, loggedOut }) {
+  const [actions, setActions] = useState(0);
+  const [asked, setAsked] = useState(null);
+  const [notice, setNotice] = useState({});
+  const [running, setRunning] = useState(null);
+  const stamp = statuses + actions;
+  const slowStamp = Math.floor(statuses / SLOW) + actions;
+  const { answer: history = NO_HISTORY, problem: noHistory } = useAnswer("/api/v1/history", slowStamp);
 
   useEffect(() => {
-    if (status) ask("GET", "/api/v1/history").then(setHistory, () => {}); // the verdict says that the node starts or does not answer
-  }, [Boolean(status), Math.floor(stamp / 5)]);
-
-  useEffect(() => {
-    const end = notice && setTimeout(() => setNotice(""), 6000);
+    const end = notice.passing && setTimeout(() => setNotice({}), 6000);
     return () => clearTimeout(end);
   }, [notice]);
 
+  const failed = (problem) => setNotice({ text: problem.message, failure: true });
   const act = async (done, what) => {
-    setNotice("Working …");
+    setNotice({ text: "Working …" });
     try {
       const found = await what(setRunning);
-      setNotice(typeof done === "function" ? done(found) : done);
+      setNotice({ text: typeof done === "function" ? done(found) : done, passing: true });
     } catch (problem) {
-      setNotice(problem.message);
+      failed(problem);
     }
     setRunning(null);
-    setStamp((before) => before + 1);
+    setActions((before) => before + 1);
   };
 
-  if (stranger) return h(Login, { done: () => setStranger(false) });
-  if (!status) return h("p", { class: "empty" }, live ? "Connecting …" : "The node is unreachable. Reconnecting …");
   const started = status.members.length > 0;
   const hasData = started && status.database !== ""; // a witness and a node with a directory have none
-  const mayOnData = (role) => may(role) && hasData;
-  const mayOnFiles = (role) => may(role) && (hasData || Boolean(status.directory?.path));
+  const mayOnFiles = (least) => may(least) && (hasData || Boolean(status.directory?.path));
+  const lists = { status, act, open: setAsked, stamp, slowStamp };
   return h("main", { class: live ? "" : "stale" },
+    !live && h("p", { id: "stale", role: "alert" }, `Out of date: ${name(status.node)} has not answered since ${time(at)}. Reconnecting …`),
     h("div", { class: "top" }, h("img", { src: "icon.svg", alt: "" }), h("h1", {}, "Marmot"),
       h("span", { class: "cluster" }, status.cluster.replace(/ \(.*/, ""), ` · connected to ${name(status.node)} · version ${status.version}`),
-      h("nav", {}, mayOnFiles("operator") && h("button", { onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
+      h("nav", {}, mayOnFiles("operator") && h("button", { disabled: !live, onClick: () => setAsked({ kind: "verify" }) }, "Verify data"),
         mayOnFiles("admin") && h("a", { class: "button", href: "/api/v1/snapshot", download: "" }, "Download a backup"),
-        session.csrfToken && h("button", { id: "logout", onClick: () => act("", () => ask("POST", "/logout").then(() => setStranger(true))) },
+        session.csrfToken && h("button", { id: "logout", onClick: () => act("", () => ask("POST", "/logout").then(loggedOut)) },
           `Log out ${session.user}`))),
     h(Verdict, { status, live }),
-    h("section", { "aria-label": "Nodes" }, h("div", { class: "nodes" },
-      status.members.map((member) => h(Member, { key: member.node, member, status, history, due: heads.current[0] ?? -1, open: setAsked })))),
-    started && h(hasDirectory(status) ? DirectoryCharts : Charts, { history }),
-    hasDirectory(status) && h(Directory, { status }),
-    status.logs.length > 0 && h(Logs, { status, act, open: setAsked }),
-    hasData && h(Tables, { status, history }),
-    mayOnData("operator") && h(Kept, { status, act, open: setAsked, stamp: Math.floor(stamp / 30) }),
-    mayOnData("operator") && h(Sinks, { act, open: setAsked, stamp }),
-    h(Events, { events }),
-    asked && h(Question, { asked, act, close: () => setAsked(null), key: JSON.stringify(asked) }),
+    h("fieldset", { disabled: !live },
+      h("section", { "aria-label": "Nodes" }, h("div", { class: "nodes" }, // members report their positions a little later
+        status.members.map((member) => h(Member, { key: member.node, member, status, history, due: heads[0], open: setAsked })))),
+      started && (history.missing ? h("section", { class: "card", "aria-label": "Charts" }, h(Missing, { what: "the history", problem: noHistory }))
+        : h(hasDirectory(status) ? DirectoryCharts : Charts, { history })),
+      hasDirectory(status) && h(Directory, { status }),
+      status.logs.length > 0 && h(Logs, { status, act, open: setAsked }),
+      hasData && h(Tables, { status, history }),
+      hasData && may("operator") && [h(Conflicts, lists), h(Held, lists), h(Sinks, lists)],
+      h(Events, { events, stamp })),
+    asked && h(Question, { asked, status, live, act, close: () => setAsked(null), key: JSON.stringify(asked) }),
     running && h("div", { class: "notice running" }, h("label", {}, `${running.what}: ${running.step} `,
         h("progress", running.total ? { value: running.done, max: running.total } : {})),
-      h("button", { onClick: () => ask("POST", "/api/v1/jobs/cancel?id=" + running.id).catch((problem) => setNotice(problem.message)) }, "Cancel")),
-    h("div", { role: "alert", class: notice && !running ? "notice" : "hidden" }, notice));
+      h("button", { onClick: () => ask("POST", "/api/v1/jobs/cancel?id=" + running.id).catch(failed) }, "Cancel")),
+    h("div", { role: "alert", class: notice.text && !running ? "notice" : "hidden" }, h("span", {}, notice.text),
+      notice.failure && h("button", { onClick: () => setNotice({}) }, "Close")));
+}
+
+function Connected({ loggedOut }) {
+  const stream = useStream(loggedOut);
+  return stream.status ? h(Cluster, { ...stream, loggedOut })
+    : h("p", { class: "empty" }, stream.live ? "Connecting …" : "The node sends no status. Reconnecting …");
+}
+
+/** A logout drops everything that the page has shown. */
+function App() {
+  const [stranger, setStranger] = useState(false);
+  return stranger ? h(Login, { done: () => setStranger(false) }) : h(Connected, { loggedOut: () => setStranger(true) });
 }
 
 globalThis.preact.render(h(App), document.getElementById("app"));

@@ -113,7 +113,7 @@ export function Logs({ status, act, open }) {
         h("th", { scope: "row" }, log.name, !led(log) && [" ", h("span", { class: "tag bad" }, "no leader")]),
         members.map((member) => h("td", { key: member.node, "data-log": log.log, "data-node": member.node,
           class: !member.reachable ? "dead" : over === log.log + "/" + member.node ? "over" : "", ...(canLead(member) && target(log, member.node)) },
-          h(Replica, { log, member, onClick: () => open({ kind: "move", log, members, move }) }))),
+          h(Replica, { log, member, onClick: () => open({ kind: "move", log, move }) }))),
         h("td", { class: "number" }, count(log.term)), h("td", { class: "number" }, count(log.lag)),
         h("td", { class: "number" }, count(log.recentEntries))))))));
 }

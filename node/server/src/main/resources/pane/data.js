@@ -1,9 +1,10 @@
-// The tables, conflicts, rejected rows and sinks.
+// The tables, rejected and oversized rows, and sinks.
 import { ask, may } from "./api.js";
 import { isReplicating } from "./health.js";
-import { bytes, count, h, name, plural, rate, time, words } from "./text.js";
+import { Missing, PAGE, Pager, useAnswer } from "./lists.js";
+import { bytes, count, h, name, plural, rate, rowKey } from "./text.js";
 
-const { useEffect, useState } = globalThis.preactHooks;
+const { useState } = globalThis.preactHooks;
 
 /** SQLite ignores the case of ASCII letters in names. */
 const folded = (table) => table.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
@@ -12,7 +13,7 @@ export function Tables({ status, history }) {
   const rates = new Map(history.tables.map((table) => [folded(table.table), table]));
   const [mood, state] = isReplicating(status) ? ["good", "replicating"] : ["bad", "paused"];
   const tables = [...status.tables].sort((a, b) => a.replicated - b.replicated);
-  const cell = (table, field) => h("td", { class: "number" }, table.replicated ? rate(rates.get(folded(table.table))?.[field] ?? 0) : "–");
+  const cell = (table, field) => h("td", { class: "number" }, table.replicated && !history.missing ? rate(rates.get(folded(table.table))?.[field] ?? 0) : "–");
   return h("section", { "aria-labelledby": "tables" },
     h("header", {}, h("h2", { id: "tables" }, "Tables"),
       h("span", { class: "empty" }, `${plural(tables.length, "table", "tables")} on ${name(status.node)}, without excluded ones. Rates cover the last minute.`)),
@@ -27,74 +28,45 @@ export function Tables({ status, history }) {
             cell(table, "localPerSecond"), cell(table, "remotePerSecond")))))));
 }
 
-const shown = (value) => !value ? "–" : value.storageClass === "NULL" ? "NULL" : (value.hex ? "x" : "") + value.value + (value.truncated ? " …" : "");
-
-const listed = (values, show) => values.map((value, i) => [i > 0 && ", ", show(value)]);
-
-function Side({ title, values, other, none }) {
-  return h("div", {}, h("h3", {}, title), values.length === 0 ? h("p", { class: "empty" }, none)
-    : h("table", {}, h("tbody", {}, values.map((value) => {
-        const same = other.find((one) => one.column === value.column);
-        return h("tr", { key: value.column, class: other.length && shown(same) !== shown(value) ? "differs" : "" },
-          h("th", { scope: "row" }, value.column), h("td", {}, h("code", {}, shown(value))));
-      }))));
+function Rows({ label, rows, detail }) {
+  return h("div", { class: "card scroll long", tabIndex: 0, role: "group", "aria-label": label }, h("table", {}, h("tbody", {}, rows.map((row) =>
+    h("tr", {}, row.id && h("td", { class: "id" }, "#" + row.id), h("th", { scope: "row" }, row.table), h("td", {}, h("code", {}, rowKey(row.key))), h("td", {}, detail(row)))))));
 }
 
-const REASONS = {
-  OVERWRITTEN: "A concurrent write to the same row won (last-writer-wins).", INSERTED_TWICE: "Two nodes inserted the same key. The later insert won.",
-  DELETED: "A concurrent delete won.", DISPLACED: "Another row took this row's UNIQUE value.",
-  EQUAL: "Both nodes wrote the same values.", DROPPED: "The table or column was dropped concurrently.", SCHEMA: "A concurrent schema change won.",
-  RENUMBERED: "Both rows were kept. This one got a new key.", PENDING: "The row conflicted with a pending local write.",
-  ORPHANED: "The row that this version references was deleted or lost.",
-  UNDONE: "Together with a concurrent write, these values violated a UNIQUE index or a CHECK.",
-  ROLLED_BACK: "Its node was not the primary any more, and had not sent it.",
-};
-
-function Conflict({ entry, open }) {
-  const key = listed(entry.key, (value) => [h("bdi", {}, value.column), " ", h("bdi", {}, shown(value))]);
-  const lost = !["SCHEMA", "RENUMBERED", "EQUAL", "ORPHANED"].includes(entry.reason);
-  const merged = ["OVERWRITTEN", "ORPHANED", "UNDONE"].includes(entry.reason) && entry.lostColumns?.length > 0;
-  return h("details", { class: "card", id: "conflict-" + entry.id }, h("summary", {},
-      h("strong", {}, entry.table), " ", h("code", {}, key), " ", h("span", { class: "tag" }, words(entry.reason)),
-      ` ${entry.losingOrigin ? name(entry.losingOrigin) : "an unknown node"} lost to ${entry.winningOrigin ? name(entry.winningOrigin) : "an unknown node"}, ${time(entry.timeMillis)}`),
-    h("p", {}, REASONS[entry.reason]),
-    entry.lostColumns?.length > 0 && h("p", { class: "lost-columns" }, "Lost columns: ", listed(entry.lostColumns, (column) => h("bdi", {}, h("code", {}, column)))),
-    h("div", { class: "sides" },
-      h(Side, { title: "Losing version", values: entry.losing, other: entry.present, none: "The losing write was a delete." }),
-      h(Side, { title: "Current row", values: entry.present, other: entry.losing, none: "The row does not exist." })),
-    may("admin") && lost && h("p", {}, h("button", { onClick: () => open({ kind: "restore", entry, merged }) }, merged ? "Restore the lost columns" : "Restore the losing version")));
+/** Rejected and oversized rows. Nothing is shown while the node says that it has none. */
+export function Held({ status, act, slowStamp }) {
+  const [pages, setPages] = useState([0]);
+  const { answer, problem } = useAnswer(`/api/v1/held?after=${pages.at(-1)}&limit=${PAGE}`, `${slowStamp} ${status.heldRows}`);
+  const retry = () => act(({ settled, held }) => `${plural(settled, "row", "rows")} stored, ${count(held)} still rejected.`, () => ask("POST", "/api/v1/retry"));
+  return [
+    (!answer || answer.total > 0 || pages.length > 1) && h("section", { "aria-labelledby": "rejected" },
+      h("header", {}, h("h2", { id: "rejected" }, "Rejected rows"), answer && h("span", { class: "empty" }, `${plural(answer.total, "row", "rows")} on ${name(status.node)}`),
+        answer?.total > 0 && h("div", { class: "more" }, h("button", { onClick: retry }, "Retry all"))),
+      answer?.rows.length ? h(Rows, { key: pages.at(-1), label: "list of rejected rows", rows: answer.rows, detail: (row) => row.reason })
+        : h("div", { class: "card" }, answer ? h("p", { class: "empty" }, "No further rows.") : h(Missing, { what: "the rejected rows", problem })),
+      h(Pager, { pages, setPages, next: answer?.more ? answer.rows.at(-1).id : undefined, labels: ["Older", "Newer"] })),
+    answer?.notSentTotal > 0 && h("section", { "aria-labelledby": "oversized" },
+      h("header", {}, h("h2", { id: "oversized" }, "Oversized rows"), h("span", { class: "empty" }, `${plural(answer.notSentTotal, "row", "rows")} that ${name(status.node)} does not send`,
+        answer.notSent.length < answer.notSentTotal && `; these are the ${count(answer.notSent.length)} largest`)),
+      h(Rows, { label: "list of oversized rows", rows: answer.notSent, detail: (row) => bytes(row.bytes) })),
+  ];
 }
 
-export function Kept({ status, act, open, stamp }) {
-  const [conflicts, setConflicts] = useState([]);
-  const [held, setHeld] = useState([]);
-  const [total, setTotal] = useState(0);
-  const mine = (status.members.find((member) => member.node === status.node) || {}).summary || {};
-  useEffect(() => {
-    (async () => {
-      const { newestId } = await ask("GET", "/api/v1/conflicts?limit=1");
-      const page = await ask("GET", `/api/v1/conflicts?after=${Math.max(0, newestId - 50)}&limit=50&present=true`);
-      setConflicts(page.conflicts.reverse());
-      setTotal(page.total);
-      setHeld((await ask("GET", "/api/v1/held?limit=50")).rows);
-    })().catch(() => {}); // the verdict says that the node does not answer
-  }, [mine.conflicts, mine.heldRows, stamp]);
-  return h("section", { "aria-labelledby": "kept" },
-    h("header", {}, h("h2", { id: "kept" }, "Conflicts"), h("span", { class: "empty" }, total > 50 ? `newest 50 of ${count(total)}` : "")),
-    conflicts.length === 0 ? h("div", { class: "card" }, h("p", { class: "empty" }, "No conflicts."))
-      : h("div", { id: "conflicts" }, conflicts.map((entry) => h(Conflict, { key: entry.id, entry, open }))),
-    held.length > 0 && h("section", { "aria-labelledby": "rejected" }, h("header", {}, h("h2", { id: "rejected" }, "Rejected rows"),
-      h("button", { onClick: () => act("Retried the rejected rows.", () => ask("POST", "/api/v1/retry")) }, "Retry")),
-      h("div", { class: "card scroll" }, h("table", {}, h("tbody", {}, held.map((row) => h("tr", { key: row.id },
-        h("th", { scope: "row" }, row.table), h("td", {}, h("code", {}, listed(row.key, (value) => h("bdi", {}, shown(value))))), h("td", {}, row.reason)))))) ));
+/** Another admin may have replaced the sink of that name since it was shown. */
+export async function changeSink(sink, verb, more = "") {
+  const { sinks } = await ask("GET", "/api/v1/feed");
+  if (!sinks.some((now) => now.name === sink.name && now.target === sink.target)) {
+    throw new Error(`The sink ${sink.name} has changed since it was shown, so nothing was done.`);
+  }
+  return ask("POST", `/api/v1/feed/${verb}?name=${encodeURIComponent(sink.name)}${more}`);
 }
 
 export function Sinks({ act, open, stamp }) {
-  const [feed, setFeed] = useState(null);
-  useEffect(() => {
-    ask("GET", "/api/v1/feed").then(setFeed, () => {}); // the verdict says that the node does not answer
-  }, [stamp]);
-  if (!feed) return null;
+  const { answer: feed, problem } = useAnswer("/api/v1/feed", stamp);
+  if (!feed) {
+    return h("section", { "aria-labelledby": "feed" }, h("header", {}, h("h2", { id: "feed" }, "Change feed")),
+      h("div", { class: "card" }, h(Missing, { what: "the sinks", problem })));
+  }
   const add = (event) => {
     event.preventDefault();
     const form = event.target;
@@ -111,7 +83,7 @@ export function Sinks({ act, open, stamp }) {
           h("th", { scope: "row" }, sink.name), h("td", {}, h("code", {}, sink.target)), h("td", {}, sink.node ? name(sink.node) : "–"),
           h("td", { class: sink.error || !sink.node ? "bad" : "" }, sink.error || (!sink.node ? "no node delivers" : sink.position < 0 ? "starting" : sink.lag ? `${count(sink.lag)} behind` : "up to date")),
           h("td", {}, may("admin") && !sink.name.startsWith("_") &&
-            h("button", { onClick: () => open({ kind: "sink", sink: sink.name }) }, "Replay or remove")))))),
+            h("button", { onClick: () => open({ kind: "sink", sink }) }, "Replay or remove")))))),
       may("admin") && !feed.waiting && h("form", { class: "sink", onSubmit: add },
         h("label", {}, "Name, URL and options", h("input", { name: "sink", required: true, placeholder: "orders nats://localhost:4222 tables=orders" })),
         h("button", {}, "Add a sink"))));

@@ -24,12 +24,12 @@ export function directoryFacts({ directory, raftBytes }) {
 
 export function Directory({ status }) {
   const saved = Math.max(0, ...directories(status).map((it) => it.backupMillis));
-  const paths = status.members.find((member) => member.reachable && member.summary?.role === "PRIMARY")?.summary.directory?.costliest ?? [];
+  const paths = status.members.find((member) => member.reachable && member.summary?.role === "PRIMARY")?.summary.directory?.costliest;
   return h("section", { "aria-labelledby": "paths" },
     h("header", {}, h("h2", { id: "paths" }, "Costliest paths"), h("span", { class: "empty" }, "Since the primary's start."),
       h("div", { class: saved ? "more" : "more warn", id: "backup" },
         saved ? `Last backup: ${duration(Math.max(0, Date.now() - saved))} ago` : "No backup since the nodes started")),
-    h("div", { class: "card scroll" }, paths.length === 0 ? h("p", { class: "empty" }, "No file has changed yet.") : h("table", {},
+    h("div", { class: "card scroll" }, !paths?.length ? h("p", { class: "empty" }, paths ? "No file has changed yet." : "Unknown, because no primary reports.") : h("table", {},
       h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "path"),
         ["read", "sent"].map((title) => h("th", { scope: "col", class: "number" }, title)))),
       h("tbody", {}, paths.map((cost) => h("tr", { key: cost.path }, h("th", { scope: "row" }, cost.path),

@@ -99,7 +99,7 @@ function verdict(status, listed) {
 
 export function Verdict({ status, live }) {
   const listed = notices(status);
-  const [mood, title, more] = live ? verdict(status, listed) : ["bad", "This node is unreachable", "Reconnecting. The data shown is out of date."];
+  const [mood, title, more] = live ? verdict(status, listed) : ["bad", "This node is unreachable", "Reconnecting."];
   return [
     h("div", { class: "verdict " + mood, role: "status", id: "verdict" },
       h("span", { class: "dot", "aria-hidden": true }),

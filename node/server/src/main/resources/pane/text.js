@@ -60,3 +60,8 @@ export const time = (at) => new Date(at).toLocaleTimeString("en-GB");
 export const name = (node) => "n" + node;
 export const words = (constant) => constant.toLowerCase().replaceAll("_", " ");
 export const rate = (value) => (value > 0 && value < 10 ? Math.max(value, 0.1).toFixed(1) : count(value));
+
+/** A value of a column. */
+export const shown = (value) => !value ? "–" : value.storageClass === "NULL" ? "NULL" : (value.hex ? "x" : "") + value.value + (value.truncated ? " …" : "");
+export const listed = (values, show) => values.map((value, i) => [i > 0 && ", ", show(value)]);
+export const rowKey = (key) => listed(key, (value) => [h("bdi", {}, value.column), " ", h("bdi", {}, shown(value))]);

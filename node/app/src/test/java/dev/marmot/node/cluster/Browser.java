@@ -78,11 +78,35 @@ final class Browser implements AutoCloseable {
   void shows(String selector, String text) {
     await(selector + " shows " + text)
         .atMost(SOON)
+        .pollDelay(Duration.ZERO)
         .untilAsserted(() -> assertThat(text(selector)).contains(text));
   }
 
   WebElement find(String selector) {
     return driver.findElement(By.cssSelector(selector));
+  }
+
+  /** Waits for an element, and clicks it where no notice covers it. */
+  void click(String selector) {
+    await(selector).atMost(SOON).pollDelay(Duration.ZERO).until(() -> count(selector) > 0);
+    reveal(selector);
+    find(selector).click();
+  }
+
+  /** Scrolls an element to the middle of the window. */
+  void reveal(String selector) {
+    var unused =
+        driver.executeScript("arguments[0].scrollIntoView({block: 'center'})", find(selector));
+  }
+
+  /** Whether the middle of an element is in the window, and nothing covers it. */
+  boolean isOnScreen(String selector) {
+    return Objects.equals(
+        true,
+        driver.executeScript(
+            "const box = arguments[0].getBoundingClientRect(); return arguments[0].contains("
+                + "document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2))",
+            find(selector)));
   }
 
   int count(String selector) {

@@ -263,7 +263,7 @@ class PageCampaign {
         Browser page = new Browser(1280, false)) {
       page.open("http://127.0.0.1:" + pane.port() + "/");
       page.shows("#conflicts summary", escaped);
-      page.shows("section[aria-labelledby=kept] .scroll", escaped);
+      page.shows("section[aria-labelledby=rejected] .scroll", escaped);
       page.find("#conflicts summary").click();
       for (String place :
           List.of(".cluster", "#warnings", ".tables tbody th", ".sides th", ".sides code")) {

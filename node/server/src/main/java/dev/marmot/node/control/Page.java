@@ -35,7 +35,17 @@ final class Page {
                 "/lib/uplot.js", new PageFile("lib/uPlot.iife.min.js", SCRIPT),
                 "/lib/uplot.css", new PageFile("lib/uPlot.min.css", STYLE)));
     for (String module :
-        List.of("app", "api", "text", "health", "cluster", "charts", "data", "directory")) {
+        List.of(
+            "app",
+            "api",
+            "text",
+            "health",
+            "cluster",
+            "charts",
+            "data",
+            "directory",
+            "lists",
+            "conflicts")) {
       files.put("/" + module + ".js", new PageFile(module + ".js", SCRIPT));
     }
     return Map.copyOf(files);

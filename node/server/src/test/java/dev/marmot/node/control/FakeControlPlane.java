@@ -1,5 +1,6 @@
 package dev.marmot.node.control;
 
+import com.google.common.collect.Lists;
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.proto.v1.BarrierReply;
@@ -16,6 +17,7 @@ import dev.marmot.proto.v1.HeldRequest;
 import dev.marmot.proto.v1.HistoryReply;
 import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RaftLogStatus;
+import dev.marmot.proto.v1.RestorePreview;
 import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.VerifyReply;
@@ -114,10 +116,20 @@ public final class FakeControlPlane implements ControlPlane {
     askedLimit = Limits.page(request.getAfter(), request.getLimit());
     return ConflictsReply.newBuilder()
         .addAllConflicts(
-            conflicts.stream()
-                .filter(entry -> entry.getId() > request.getAfter())
-                .limit(askedLimit)
-                .toList())
+            (request.getBefore() > 0 ? Lists.reverse(conflicts) : conflicts)
+                .stream()
+                    .filter(entry -> entry.getId() > request.getAfter())
+                    .filter(
+                        entry -> request.getBefore() == 0 || entry.getId() < request.getBefore())
+                    .map(
+                        entry ->
+                            request.getPreview()
+                                ? entry.toBuilder()
+                                    .setPreview(RestorePreview.getDefaultInstance())
+                                    .build()
+                                : entry)
+                    .limit(askedLimit)
+                    .toList())
         .setTotal(conflicts.size())
         .setNewestId(conflicts.isEmpty() ? 0 : conflicts.get(conflicts.size() - 1).getId())
         .build();
