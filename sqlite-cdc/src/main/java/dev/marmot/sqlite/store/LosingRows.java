@@ -90,6 +90,11 @@ final class LosingRows {
   /** Writes the row, or deletes it when that is what lost; the application's triggers fire. */
   static void putBack(Connection connection, DatabaseSchema schema, Conflict conflict)
       throws SQLException {
+    if (conflict.reason() == Conflict.Reason.SCHEMA) {
+      throw new SqliteReplicationException(
+          "cannot restore the entry: it holds a schema change; make that change again with SQL",
+          null);
+    }
     List<String> lost = lostColumns(conflict);
     RowImage losing = conflict.losing();
     Optional<TableSchema> table = table(schema, losing);
@@ -97,6 +102,12 @@ final class LosingRows {
       update(connection, table.get(), losing, lost.isEmpty() ? losing.shape().columns() : lost);
     } else {
       write(connection, schema, losing, lost);
+    }
+    if (!losing.tombstone() && isMissing(connection, schema, losing)) {
+      throw new SqliteReplicationException(
+          "cannot restore the row: a trigger or ON CONFLICT IGNORE of table %s discards it; insert it with SQL"
+              .formatted(losing.table()),
+          null);
     }
   }
 

@@ -9,7 +9,9 @@ import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -229,6 +231,30 @@ class ConflictRestoreTest {
     node.run("CREATE TABLE odd(id INTEGER PRIMARY KEY, n REFERENCES user(n))");
     Conflict delete = lost(ann().keyOnly(), Reason.DELETED);
     restoreAndUndo(delete, 1, "");
+  }
+
+  @Test
+  void rowThatATriggerDiscards_isNotReportedAsRestored() throws SQLException {
+    node.run(
+        "CREATE TRIGGER odd BEFORE INSERT ON user WHEN NEW.n IN (SELECT id FROM post) BEGIN SELECT RAISE(IGNORE); END");
+    Conflict entry = lost(ann(), Reason.DELETED);
+    node.run("DELETE FROM user", "INSERT INTO post VALUES(0,NULL,'a')");
+    assertThatThrownBy(() -> restore(entry)).hasMessageContaining("discards it");
+  }
+
+  @Test
+  void rowOfAFullTextTable_isLogged() throws SQLException {
+    node.run(
+        "CREATE VIRTUAL TABLE doc USING fts5(body)",
+        "INSERT INTO doc(rowid,body) VALUES(1,'newer')");
+    TableShape shape =
+        new SchemaReader().read(node.application).documents().values().iterator().next().shape();
+    List<SqliteValue> key = List.of(new SqliteValue.Int(1));
+    List<Long> logged =
+        restore(lost(new RowImage(shape, key, List.of(), true, false, 1), Reason.DELETED));
+    assertThat(node.query("SELECT body FROM doc")).isEmpty();
+    restore(node.store.kept().conflict(logged.get(0), false).orElseThrow());
+    assertThat(node.query("SELECT body FROM doc('newer')")).isEqualTo("newer");
   }
 
   @Test
