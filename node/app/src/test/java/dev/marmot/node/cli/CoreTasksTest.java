@@ -195,7 +195,8 @@ class CoreTasksTest {
         .contains("--force");
     assertThat(on(2, "conflicts restore 99")).startsWith("2").contains("no conflict 99");
     assertThat(on(2, "conflicts restore " + sql(2, id.formatted("tags"))))
-        .startsWith("0 restored tags k='t'; it replaces v='one'");
+        .startsWith("0 restored tags k='t'; it replaces v='one'")
+        .contains("is now conflict 6");
     assertThat(on(2, "conflicts restore --force " + sql(2, id.formatted("posts")))).startsWith("0");
     assertThat(on(1, "barrier")).startsWith("0");
     assertThat(sql(1, "SELECT v FROM tags WHERE k='t'")).isEqualTo("two");
@@ -280,10 +281,10 @@ class CoreTasksTest {
     assertThat(marmot("cleanup " + file(1))).as("the node runs").startsWith("1");
     stop(1);
     assertThat(marmot("cleanup --dry-run " + file(1)))
-        .contains("entries: 5", "(tags: 1)", "nothing was changed");
+        .contains("entries: 6", "(tags: 1)", "nothing was changed");
     assertThat(marmot("cleanup " + file(1)))
         .startsWith("0")
-        .contains("entries: 5", "(tags: 1)", "1.db.cleanup-");
+        .contains("entries: 6", "(tags: 1)", "1.db.cleanup-");
     assertThat(marmot("cleanup " + file(1))).isEqualToIgnoringNewLines("0 cleaned " + file(1));
     try (Stream<Path> files = Files.list(directory)) {
       List<Path> saved = files.filter(file -> file.toString().endsWith(".jsonl")).toList();
@@ -292,7 +293,7 @@ class CoreTasksTest {
               Files.readAllLines(saved.get(0)).stream()
                   .map(JsonObject::new)
                   .map(JsonObject::encode))
-          .hasSize(6)
+          .hasSize(7)
           .anyMatch(line -> line.startsWith("{\"conflict\"") && line.contains("bob"))
           .anyMatch(line -> line.startsWith("{\"unsent\"") && line.contains("tags"));
     }
