@@ -53,7 +53,7 @@ function questions(asked, status, act, close) {
       [["Make primary", "main", run(`${node} is the primary.`, `/api/v1/primary/move?to=${asked.node}`)]]];
     case "rebalance": return ["Spread leaders evenly?", "This cancels manual moves and drains.", [["Rebalance", "main", run("Leaders rebalanced.", "/api/v1/rebalance")]]];
     case "remove": return [`Permanently remove ${node} from the cluster?`,
-      "The node id cannot be reused. Writes that the node has not yet replicated remain only in its database file.",
+      "The node id cannot be reused. A running node must first send all its writes. If it is down, its unsent writes remain only on its disk.",
       [["Remove " + node, "danger", run(`${node} was removed.`, `/api/v1/remove?node=${asked.node}`)]]];
     case "restore": return restoreQuestion(asked, answer);
     case "sink": return [`Replay or remove the sink ${asked.sink.name}?`,
