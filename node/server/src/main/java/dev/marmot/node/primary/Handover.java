@@ -211,6 +211,9 @@ final class Handover {
       offer(term, successor.get());
     }
     role.stop();
+    if (successor.isPresent()) {
+      role.resume(); // a file that was closed for a switch or a removal stays so
+    }
     if (term.primary() == role.self) {
       replica.asClient(
           () -> get(role.gate.written(), SEND_AT_EXIT, "the file does not refuse writes"));

@@ -307,10 +307,10 @@ final class RoleKeeper implements AutoCloseable {
     loop.wake();
   }
 
-  /** Ends a release. From now on the file refuses writes if another node could take over. */
+  /** From now on the file refuses writes if another node could take over. */
   void stop() {
     stopped = true;
-    resume();
+    refresh();
   }
 
   @Override
