@@ -423,8 +423,8 @@
                         <available file="/usr/bin/dpkg-shlibdeps"/>
                       </not>
                     </condition>
-                    <echo if:true="${jdeb.skip}" message="No .deb is built: that needs dpkg-shlibdeps, from Debian's dpkg-dev, and no -Djdeb.skip." xmlns:if="ant:if"/>
-                    <exec executable="${project.basedir}/src/build/deb-depends.sh" failonerror="true" logError="true" outputproperty="dist.depends" unless:true="${jdeb.skip}" xmlns:unless="ant:unless">
+                    <echo xmlns:if="ant:if" message="No .deb is built: that needs dpkg-shlibdeps, from Debian's dpkg-dev, and no -Djdeb.skip." if:true="${jdeb.skip}"></echo>
+                    <exec xmlns:unless="ant:unless" executable="${project.basedir}/src/build/deb-depends.sh" failonerror="true" logError="true" outputproperty="dist.depends" unless:true="${jdeb.skip}">
                       <env key="JAR" value="${java.home}/bin/jar"/>
                       <arg value="${dist}"/>
                       <arg value="${project.build.directory}/deb-depends"/>

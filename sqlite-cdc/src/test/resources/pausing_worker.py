@@ -3,7 +3,6 @@
 Each line of the input is `map`, `pause`, `resume` or a statement. Each gets one line, a statement its first row.
 """
 import ctypes
-import os
 import queue
 import sqlite3
 import sys
@@ -65,7 +64,7 @@ def main() -> None:
         except sqlite3.DatabaseError as error:
             print(error)
         sys.stdout.flush()
-    os._exit(0)  # SQLite would call the hook while Python shuts down
+    checkpointer.connection.close()  # later, SQLite would call the hook while Python shuts down
 
 
 main()

@@ -110,23 +110,14 @@ record StoreSides(
         MigrationWatch pinned = MigrationWatch.open(file, hooks, memory, watch::isSound, options);
         opened.add(0, pinned);
         pinned.protect(wal, images);
-        pinned.begin();
-        memory.refillSchemaWith(new EmptiedSchema(pinned::known));
-        SchemaApplier applier = new SchemaApplier(write, hooks, options, pinned);
-        applier.clean();
-        schema = Optional.of(new SchemaReplication(pinned, applier));
+        schema = Optional.of(beginSchema(pinned, write, hooks, memory, options));
       }
 
       CaptureSide capture =
           CaptureSide.open(connect(file, opened), hooks, memory, wal, images, options);
       StatusSide status = new StatusSide(connect(file, opened), options.schemaReader(), watch);
       Optional<MigrationWatch> pinned = schema.map(SchemaReplication::capture);
-      WalTrim walTrim =
-          new WalTrim(
-              write,
-              walFile,
-              () -> pinned.ifPresent(MigrationWatch::movePin),
-              commits::commitNothing);
+      Runnable movePin = () -> pinned.ifPresent(MigrationWatch::movePin);
       StoreSides sides =
           new StoreSides(
               hooks,
@@ -136,7 +127,7 @@ record StoreSides(
               memory,
               watch,
               schema,
-              walTrim,
+              new WalTrim(write, walFile, movePin, commits::commitNothing),
               file.guard(),
               images,
               new IncrementMaintenance(write, options));
@@ -145,6 +136,20 @@ record StoreSides(
     } finally {
       opened.forEach(StoreSides::closeQuietly);
     }
+  }
+
+  private static SchemaReplication beginSchema(
+      MigrationWatch pinned,
+      Connection write,
+      Hooks hooks,
+      BookkeepingMemory memory,
+      StoreOptions options)
+      throws SQLException {
+    pinned.begin();
+    memory.refillSchemaWith(new EmptiedSchema(pinned::known));
+    SchemaApplier applier = new SchemaApplier(write, hooks, options, pinned);
+    applier.clean();
+    return new SchemaReplication(pinned, applier);
   }
 
   /**

@@ -61,14 +61,14 @@ final class OlderSqliteTest {
   void open() throws Exception {
     node = Replica.open(directory, 1, TABLE);
     other = Replica.open(directory, 2, TABLE);
+    first = new Worker(node.file);
+    second = new Worker(node.file);
   }
 
-  private void startWorkers(boolean readSnapshot) throws IOException {
+  private void useReadSnapshot(boolean readSnapshot) {
     if (readSnapshot) {
       node.reopen(StoreOptions.defaults("n1").withSchema(new SchemaPace(Duration.ofMillis(500))));
     }
-    first = new Worker(node.file);
-    second = new Worker(node.file);
   }
 
   @AfterEach
@@ -90,7 +90,7 @@ final class OlderSqliteTest {
     "OTHER_THREAD_WITH_SIZE_LIMIT,false"
   })
   void pausedCheckpoint_leavesTheFileSound(Writer writer, boolean readSnapshot) throws Exception {
-    startWorkers(readSnapshot);
+    useReadSnapshot(readSnapshot);
 
     commitDuringAPausedCheckpoint(writer);
 
@@ -102,7 +102,6 @@ final class OlderSqliteTest {
   @ParameterizedTest
   @EnumSource
   void pausedCheckpoint_withoutTheGuard_damagesIt(Writer writer) throws Exception {
-    startWorkers(false);
     assumeTrue(first.ask("SELECT sqlite_version()").startsWith("3.40."));
     node.store.sides().guard().close();
 
@@ -141,7 +140,7 @@ final class OlderSqliteTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void commitsAndTruncatingCheckpointsInTurn_allSucceed(boolean readSnapshot) throws Exception {
-    startWorkers(readSnapshot);
+    useReadSnapshot(readSnapshot);
     for (int i = 0; i < 10; i++) {
       first.run(insert(3));
       first.checkpoint("TRUNCATE");
@@ -152,7 +151,7 @@ final class OlderSqliteTest {
 
   @Test
   void constantWrites_keepTheLogBounded_andATruncatingCheckpointEnds() throws Exception {
-    startWorkers(true);
+    useReadSnapshot(true);
     first.run("PRAGMA synchronous=NORMAL", insert(10));
     Semaphore looks = new Semaphore(0);
     FutureTask<Long> writing =

@@ -17,6 +17,7 @@ final class LocalhostGuard implements Closeable {
   private final Socket socket = new Socket();
 
   /** Does nothing unless the port is bound by that name, and this machine has both addresses. */
+  @SuppressWarnings("AddressSelection") // the server binds the first address of the name
   void reserve(Address bind) throws IOException {
     if (bind.port() == 0 || !bind.host().equalsIgnoreCase("localhost")) {
       return;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.protobuf.ByteString;
+import com.google.common.net.InetAddresses;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
@@ -180,7 +181,7 @@ class OtherUsersTest {
   @Test
   void closedSocket_isNotTakenForRoots() throws IOException {
     ServerSocketChannel server = keep(ServerSocketChannel.open());
-    server.bind(new InetSocketAddress(HOST, 0));
+    server.bind(new InetSocketAddress(InetAddresses.forString(HOST), 0));
     InetSocketAddress own = (InetSocketAddress) server.getLocalAddress();
     SocketChannel caller = UserRelay.connect(OTHER, own);
     InetSocketAddress other = (InetSocketAddress) keep(server.accept()).getRemoteAddress();
