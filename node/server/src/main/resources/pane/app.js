@@ -114,6 +114,7 @@ function useStream(loggedOut) {
   const [seen, setSeen] = useState({ status: null, at: 0, stamp: 0, heads: [] }); // heads: the highest position in each of the last statuses
   const [live, setLive] = useState(true);
   const [events, setEvents] = useState([]);
+  const [refusal, setRefusal] = useState("");
   useEffect(() => {
     let stream;
     let timer;
@@ -139,7 +140,15 @@ function useStream(loggedOut) {
       try {
         await loadSession(AbortSignal.timeout(REOPEN_MILLIS));
       } catch (problem) {
-        if (problem.status === 401) loggedOut(); else lost();
+        if (problem.status === 401) {
+          loggedOut();
+        } else if (problem.status === 403) { // another user of the server
+          clearTimeout(timer);
+          setLive(false);
+          setRefusal(problem.message);
+        } else {
+          lost();
+        }
         return;
       }
       if (ended) return;
@@ -152,7 +161,7 @@ function useStream(loggedOut) {
     listen();
     return () => { ended = true; clearTimeout(timer); stream?.close(); };
   }, []);
-  return { ...seen, live, events };
+  return { ...seen, live, events, refusal };
 }
 
 function Cluster({ status, at, stamp: statuses, heads, live, events, loggedOut }) {
@@ -215,8 +224,8 @@ function Cluster({ status, at, stamp: statuses, heads, live, events, loggedOut }
 
 function Connected({ loggedOut }) {
   const stream = useStream(loggedOut);
-  return stream.status ? h(Cluster, { ...stream, loggedOut })
-    : h("p", { class: "empty" }, stream.live ? "Connecting …" : "The node sends no status. Reconnecting …");
+  return stream.status && !stream.refusal ? h(Cluster, { ...stream, loggedOut })
+    : h("p", { class: "empty" }, stream.refusal || (stream.live ? "Connecting …" : "The node sends no status. Reconnecting …"));
 }
 
 /** A logout drops everything that the page has shown. */
