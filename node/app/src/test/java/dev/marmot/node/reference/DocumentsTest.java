@@ -34,7 +34,15 @@ class DocumentsTest {
       Pattern.compile("`([A-Z][a-z]+(?:[A-Z][a-z]*)+)(?:[.(][^`]*)?`");
   private static final Pattern TYPE =
       Pattern.compile("\\b(?:class|interface|record|enum|message|rpc) (\\w+)");
-  private static final Set<String> OF_OTHERS = Set.of("BigAutoField", "SetMaxIdleConns");
+  private static final Set<String> OF_OTHERS =
+      Set.of(
+          "BigAutoField",
+          "SetMaxIdleConns",
+          "ExecStopPost",
+          "NoncurrentVersionExpiration",
+          "ExpiredObjectDeleteMarker");
+  private static final Path ALERTS = Path.of("docs/operations/marmot-alerts.yml");
+  private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
   private static final Pattern NAMED_RULE = Pattern.compile("`([A-Z]+(?:_[A-Z]+)*)`");
   private static final Pattern NAMED_CLASS = Pattern.compile("`((?:[a-z]+\\.)+[A-Z]\\w+)`");
 
@@ -85,10 +93,11 @@ class DocumentsTest {
         .containsAll(SourceTree.files(path -> path.startsWith("docs/") && path.endsWith(".md")));
   }
 
-  /** Tests, too. */
+  /** Tests and alerts, too. */
   @Test
   void namedTypes_exist() {
     Set<String> types = new HashSet<>(OF_OTHERS);
+    types.addAll(found(ALERT, SourceTree.read(ALERTS)));
     SourceTree.files(path -> path.matches(".*\\.(java|proto)"))
         .forEach(file -> types.addAll(found(TYPE, SourceTree.read(file))));
     List<String> missing = new ArrayList<>();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.net.InetAddresses;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.config.FreePorts;
@@ -57,7 +58,7 @@ class PaneServerTest {
 
   @Test
   void otherAddressOfLocalhost_cannotBeTaken() throws IOException {
-    InetAddress six = InetAddress.getByName("::1");
+    InetAddress six = InetAddresses.forString("::1");
     assumeTrue(hasIpv6(), "this machine has no IPv6");
     assertThatThrownBy(() -> new ServerSocket(address.port(), 1, six).close())
         .isInstanceOf(BindException.class);

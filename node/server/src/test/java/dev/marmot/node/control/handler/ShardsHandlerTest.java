@@ -211,7 +211,7 @@ class ShardsHandlerTest {
   void remove_ofARunningNode_waitsForItsBacklog() throws IOException {
     raft.flushTakes = Duration.ofSeconds(30);
 
-    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       raft.portOfThird = port.getLocalPort();
       assertThat(done(remove(3, false)).getFlushed()).isTrue();
     }
@@ -228,7 +228,7 @@ class ShardsHandlerTest {
       default -> stop = CompletableFuture.failedFuture(new IllegalStateException(fault));
     }
 
-    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       raft.portOfThird = port.getLocalPort();
       assertThat(kind(remove(3, false))).isEqualTo(Kind.UNAVAILABLE);
       assertThat(raft.done).doesNotContain("remove n3", "end 3");
