@@ -22,7 +22,7 @@ final class ReadLocks {
   private boolean usable = true;
 
   @GuardedBy("this")
-  private @Nullable WalIndex index;
+  private @Nullable ShmFile index;
 
   ReadLocks(Path database) {
     this.database = database;
@@ -34,12 +34,12 @@ final class ReadLocks {
     }
     try {
       if (index == null || !index.isOpen()) {
-        index = WalIndex.find(database).orElse(null);
+        index = ShmFile.find(database).orElse(null);
       }
       if (index == null) {
         return OpenTransactions.UNKNOWN;
       }
-      return index.isLockedElsewhere(WalIndex.FIRST_READ_LOCK, WalLocks.LAST_READERS_LOCK)
+      return index.isLockedElsewhere(ShmFile.FIRST_READ_LOCK, WalLocks.LAST_READERS_LOCK)
           ? OpenTransactions.SOME
           : OpenTransactions.NONE;
     } catch (IOException e) {

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.db;
 
-import static dev.marmot.sqlite.db.WalIndex.CHECKPOINT_LOCK;
-import static dev.marmot.sqlite.db.WalIndex.FIRST_READ_LOCK;
-import static dev.marmot.sqlite.db.WalIndex.LAST_READ_LOCK;
-import static dev.marmot.sqlite.db.WalIndex.WRITE_LOCK;
+import static dev.marmot.sqlite.db.ShmFile.CHECKPOINT_LOCK;
+import static dev.marmot.sqlite.db.ShmFile.FIRST_READ_LOCK;
+import static dev.marmot.sqlite.db.ShmFile.LAST_READ_LOCK;
+import static dev.marmot.sqlite.db.ShmFile.WRITE_LOCK;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
@@ -81,8 +81,8 @@ public final class RestartGuard implements AutoCloseable {
       return;
     }
     try {
-      WalIndex index =
-          WalIndex.find(database)
+      ShmFile index =
+          ShmFile.find(database)
               .orElseThrow(() -> new IOException("that needs Linux on x86-64 or ARM64, and /proc"));
       Locks taken = new Locks(index, new TruncationMark(Path.of(database.toRealPath() + "-wal")));
       var unused = taken.step(false);
@@ -170,7 +170,7 @@ public final class RestartGuard implements AutoCloseable {
 
   /** The state and its changes. Confined to the guard's lock. */
   private static final class Locks {
-    private final WalIndex index;
+    private final ShmFile index;
     private final TruncationMark truncation;
     private State state = State.SHUT;
     private long wantedUntil = System.nanoTime();
@@ -181,14 +181,14 @@ public final class RestartGuard implements AutoCloseable {
     /** While yielding: whether the log had frames, so that a writer may have restarted it. */
     private boolean restartable;
 
-    Locks(WalIndex index, TruncationMark truncation) {
+    Locks(ShmFile index, TruncationMark truncation) {
       this.index = index;
       this.truncation = truncation;
     }
 
     long step(boolean asked) throws IOException {
       boolean checkpointing = index.isLocked(CHECKPOINT_LOCK);
-      WalIndex.Log now = index.log();
+      ShmFile.Log now = index.log();
       long time = System.nanoTime();
       if (state == State.OPEN && now.frames() < openedAt) {
         wantedUntil = time; // it has restarted
@@ -210,7 +210,7 @@ public final class RestartGuard implements AutoCloseable {
       return time - expectingUntil < 0 ? EXPECTING_NANOS : CALM_NANOS;
     }
 
-    private void open(WalIndex.Log now, long time) throws IOException {
+    private void open(ShmFile.Log now, long time) throws IOException {
       if (index.share(CHECKPOINT_LOCK)) {
         state = State.OPEN;
         openedAt = now.frames();
@@ -238,7 +238,7 @@ public final class RestartGuard implements AutoCloseable {
       if (!index.share(LAST_READ_LOCK)) {
         return;
       }
-      WalIndex.Log now = index.log();
+      ShmFile.Log now = index.log();
       if (now.lastMarked()) {
         index.clearLastMark();
       }
@@ -253,7 +253,7 @@ public final class RestartGuard implements AutoCloseable {
      * Whether no checkpoint can have read its header before a restart. The log restarts at most
      * once while nothing is copied, and only a checkpoint truncates it, with the checkpoint lock.
      */
-    private boolean isEveryHeaderCurrent(WalIndex.Log now) throws IOException {
+    private boolean isEveryHeaderCurrent(ShmFile.Log now) throws IOException {
       return !restartable
           || now.copied() > 0
           || !index.isLocked(CHECKPOINT_LOCK)

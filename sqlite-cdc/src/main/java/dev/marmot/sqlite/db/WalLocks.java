@@ -30,7 +30,7 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
   private static final Path LOCKS = Path.of("/proc/locks");
 
   /** The {@link RestartGuard} keeps the last read lock for itself. */
-  static final int LAST_READERS_LOCK = WalIndex.LAST_READ_LOCK - 1;
+  static final int LAST_READERS_LOCK = ShmFile.LAST_READ_LOCK - 1;
 
   /**
    * Takes about 10 ms, and a hundredth of that right after another call.
@@ -71,11 +71,11 @@ record WalLocks(Set<Long> readers, Set<Long> writers, int ownReadLocks, long log
     long own = 0;
     for (Line lock : locks) {
       long readLocks =
-          lock.exclusive ? 0 : lock.bytesIn(WalIndex.FIRST_READ_LOCK, LAST_READERS_LOCK);
+          lock.exclusive ? 0 : lock.bytesIn(ShmFile.FIRST_READ_LOCK, LAST_READERS_LOCK);
       if (!files.contains(lock.file)) {
         continue;
       }
-      if (lock.exclusive && lock.bytesIn(WalIndex.WRITE_LOCK, WalIndex.WRITE_LOCK) > 0) {
+      if (lock.exclusive && lock.bytesIn(ShmFile.WRITE_LOCK, ShmFile.WRITE_LOCK) > 0) {
         writers.add(lock.process);
       } else if (lock.process == self) {
         own += readLocks;

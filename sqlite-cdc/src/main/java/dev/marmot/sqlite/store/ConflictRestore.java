@@ -65,7 +65,8 @@ public final class ConflictRestore {
         .withSchema(
             "read the row",
             (in, schema) -> {
-              RestoreCheck check = new RestoreCheck(in, schema, entry, options.maxRowBytes());
+              ConflictComparison check =
+                  new ConflictComparison(in, schema, entry, options.maxRowBytes());
               return new Preview(check.present(), check.version(), check.obstacle());
             });
   }
@@ -79,7 +80,8 @@ public final class ConflictRestore {
   public Restored<Optional<RowImage>> row(Conflict entry, boolean safe, Optional<String> version) {
     StatusSide.TableRead<Optional<RowImage>> write =
         (in, schema) -> {
-          RestoreCheck check = new RestoreCheck(in, schema, entry, options.maxRowBytes());
+          ConflictComparison check =
+              new ConflictComparison(in, schema, entry, options.maxRowBytes());
           if (version.isPresent() && !version.get().equals(check.version())) {
             throw new IllegalArgumentException(
                 "the row has changed since it was shown, so nothing was written; look at its current values, and then decide again");

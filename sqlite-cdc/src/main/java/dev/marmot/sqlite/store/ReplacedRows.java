@@ -107,7 +107,7 @@ final class ReplacedRows {
   /** The random key hash keeps the entry's identity apart from that of every other entry. */
   private RowImage image(TableSchema table, StoredRow row) {
     if (!row.whole()) {
-      throw new IllegalArgumentException(RestoreCheck.tooLarge(table.name()));
+      throw new IllegalArgumentException(ConflictComparison.tooLarge(table.name()));
     }
     return row.image(table.shape(), identities.nextLong());
   }

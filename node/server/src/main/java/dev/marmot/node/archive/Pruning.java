@@ -85,7 +85,7 @@ public record Pruning(Archive archive, KeepPolicy policy, Predicate<String> hist
     if (!chunks.isEmpty()) {
       // An upload may have ended meanwhile. One that ends later sees that its parent is gone.
       Holdings later = Holdings.of(store.list()).only(history).without(Set.copyOf(descriptions));
-      Survey survey = new Survey(archive, later, it -> false);
+      HistoryListing survey = new HistoryListing(archive, later, it -> false);
       Optional<String> obstacle = survey.obstacle(Set.of());
       if (obstacle.isPresent()) {
         throw new IOException(obstacle.get());

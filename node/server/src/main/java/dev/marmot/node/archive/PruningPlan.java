@@ -28,7 +28,8 @@ record PruningPlan(Set<StoredFile> files, Set<StoredChunk> chunks, Optional<Stri
   /** Reads descriptions from the store. The holdings are those of one history. */
   static PruningPlan of(Archive archive, Holdings listed, KeepPolicy policy, Instant now)
       throws IOException {
-    Survey survey = new Survey(archive, listed, it -> !it.time().isAfter(policy.window(now)));
+    HistoryListing survey =
+        new HistoryListing(archive, listed, it -> !it.time().isAfter(policy.window(now)));
     List<StoredFile> missing = survey.missing();
     Holdings whole = listed.without(survey.broken());
 
@@ -72,7 +73,8 @@ record PruningPlan(Set<StoredFile> files, Set<StoredChunk> chunks, Optional<Stri
    * The chunks that no unknown snapshot needs, unless the newest listed one does too. A later
    * snapshot shares only what the newest has, and an earlier one is named in its description.
    */
-  private static Set<StoredChunk> settledChunks(Holdings listed, Survey survey, Instant now) {
+  private static Set<StoredChunk> settledChunks(
+      Holdings listed, HistoryListing survey, Instant now) {
     Set<StoredChunk> all = listed.chunks().keySet();
     Set<StoredChunk> described = survey.describedChunks();
     if (survey.witnessed().isEmpty()) {

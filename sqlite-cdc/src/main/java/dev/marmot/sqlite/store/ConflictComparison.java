@@ -21,7 +21,7 @@ import java.util.Optional;
  * Compares an entry of the conflict log with the row that is in its place. It reads that row once.
  * Confined to the thread of its connection.
  */
-final class RestoreCheck {
+final class ConflictComparison {
   private static final String FORCE =
       "; insert its values as a new row with SQL, or run `marmot conflicts restore` with --force";
 
@@ -34,7 +34,7 @@ final class RestoreCheck {
   /** The folded names of the columns that a restore writes into a row that is there. */
   private final List<String> written;
 
-  RestoreCheck(Connection connection, DatabaseSchema schema, Conflict entry, long maxRowBytes)
+  ConflictComparison(Connection connection, DatabaseSchema schema, Conflict entry, long maxRowBytes)
       throws SQLException {
     this.connection = connection;
     this.schema = schema;

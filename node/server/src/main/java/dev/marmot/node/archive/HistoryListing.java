@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * A listing of one history, compared with the descriptions that it lists. A listing can be short or
  * stale; a description is read by name and has a checksum. Confined to one thread.
  */
-final class Survey {
+final class HistoryListing {
   private final Holdings listed;
   private final Optional<StoredFile> witness;
   private final Map<StoredFile, List<StoredChunk>> chunks = new HashMap<>();
@@ -37,7 +37,8 @@ final class Survey {
    * @param listed of one history
    * @param checked further snapshots of which {@link #broken} shall know
    */
-  Survey(Archive archive, Holdings listed, Predicate<StoredFile> checked) throws IOException {
+  HistoryListing(Archive archive, Holdings listed, Predicate<StoredFile> checked)
+      throws IOException {
     this.listed = listed;
     this.witness = listed.newest(it -> !listed.chunks().isEmpty());
     archive.readEach(

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * locks that it takes belong to that open file description and not to the process, so they also
  * bind this process's connections.
  */
-final class WalIndex {
+final class ShmFile {
   static final int WRITE_LOCK = 120;
   static final int CHECKPOINT_LOCK = 121;
 
@@ -78,7 +78,7 @@ final class WalIndex {
     }
   }
 
-  private WalIndex(int descriptor, Path file) {
+  private ShmFile(int descriptor, Path file) {
     this.descriptor = descriptor;
     this.file = file;
   }
@@ -87,15 +87,15 @@ final class WalIndex {
    * Empty on other systems, and while this process does not have the database open in WAL mode. The
    * methods throw a {@link LinkageError} if JNA cannot load its library.
    */
-  static Optional<WalIndex> find(Path database) throws IOException {
+  static Optional<ShmFile> find(Path database) throws IOException {
     if (!SUPPORTED) {
       return Optional.empty();
     }
     Path file = Path.of(database.toRealPath() + "-shm");
     try (Stream<Path> links = Files.list(DESCRIPTORS)) {
       return links
-          .map(link -> new WalIndex(Integer.parseInt(String.valueOf(link.getFileName())), file))
-          .filter(WalIndex::isOpen)
+          .map(link -> new ShmFile(Integer.parseInt(String.valueOf(link.getFileName())), file))
+          .filter(ShmFile::isOpen)
           .findAny();
     }
   }
