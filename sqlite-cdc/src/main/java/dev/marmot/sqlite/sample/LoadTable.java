@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 
 /**
  * One application's connection to a table that takes a load of rows. Confined to one thread.
@@ -19,24 +20,34 @@ import java.util.List;
  */
 public final class LoadTable implements AutoCloseable {
 
-  private static final String NAME = LoadRows.NAME;
+  /** The tables have this name, and a number from 0 on. */
+  private static final String NAME = "marmot_bench_";
+
+  /** More rows than any writer writes. */
+  private static final long OF_EACH_WRITER = 1L << 40;
+
+  private static final int TEXT = 1 << 16;
 
   private static final String COLUMNS = "(id INTEGER PRIMARY KEY, n INTEGER, body TEXT)";
 
   private final Connection connection;
   private final List<PreparedStatement> inserts = new ArrayList<>();
   private final PreparedStatement newest;
-  private final LoadRows values;
+  private final SplittableRandom random = new SplittableRandom();
+  private final int bytes;
+  private final String text;
 
   private LoadTable(Connection connection, int bytes) throws SQLException {
     this.connection = connection;
+    this.bytes = bytes;
+    this.text = new String(random.ints(TEXT + bytes, 'a', 'z' + 1).toArray(), 0, TEXT + bytes);
 
     long tables =
         Statements.number(
             connection, "SELECT count(*) FROM sqlite_schema WHERE name GLOB '" + NAME + "[0-9]*'");
-    this.values = new LoadRows((int) tables, bytes);
+
     for (int i = 0; i < tables; i++) {
-      inserts.add(connection.prepareStatement(LoadRows.insert(i)));
+      inserts.add(connection.prepareStatement("INSERT INTO " + NAME + i + " VALUES(?, ?, ?)"));
     }
     this.newest =
         connection.prepareStatement("SELECT max(id) FROM " + NAME + "0 WHERE id > ? AND id < ?");
@@ -52,27 +63,18 @@ public final class LoadTable implements AutoCloseable {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA journal_mode=WAL");
-      for (String sql : schema(tables, rows)) {
-        statement.execute(sql);
+      for (int i = 0; i < tables; i++) {
+        statement.execute("CREATE TABLE " + NAME + i + COLUMNS);
       }
+      statement.execute(
+          "INSERT INTO "
+              + NAME
+              + "0 WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)"
+              + " SELECT i, i, printf('%0100d', i) FROM c LIMIT "
+              + rows);
     } catch (SQLException e) {
       throw new SampleShopException("create " + file, e);
     }
-  }
-
-  /** The statements of {@link #create}. */
-  public static List<String> schema(int tables, int rows) {
-    List<String> statements = new ArrayList<>();
-    for (int i = 0; i < tables; i++) {
-      statements.add("CREATE TABLE " + NAME + i + COLUMNS);
-    }
-    statements.add(
-        "INSERT INTO "
-            + NAME
-            + "0 WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c)"
-            + " SELECT i, i, printf('%0100d', i) FROM c LIMIT "
-            + rows);
-    return statements;
   }
 
   /** Gives a file that is in use one table; fails when it has that already. */
@@ -128,10 +130,13 @@ public final class LoadTable implements AutoCloseable {
     try {
       connection.setAutoCommit(false);
       for (long number = first; number < first + rows; number++) {
-        PreparedStatement insert = inserts.get(values.table(number, first + rows - 1));
-        insert.setLong(1, LoadRows.key(writer, number));
+        // The last row goes into the first table, where readers look.
+        PreparedStatement insert =
+            inserts.get((int) ((first + rows - 1 - number) % inserts.size()));
+        int begin = random.nextInt(TEXT);
+        insert.setLong(1, key(writer, number));
         insert.setLong(2, number);
-        insert.setString(3, values.text());
+        insert.setString(3, text.substring(begin, begin + bytes));
         insert.executeUpdate();
       }
       connection.commit();
@@ -141,14 +146,18 @@ public final class LoadTable implements AutoCloseable {
     }
   }
 
+  private static long key(int writer, long number) {
+    return writer * OF_EACH_WRITER + number;
+  }
+
   /** The number of the newest row of a writer; 0 when there is none. */
   public long newest(int writer) {
     try {
-      newest.setLong(1, LoadRows.key(writer, 0));
-      newest.setLong(2, LoadRows.key(writer + 1, 0));
+      newest.setLong(1, key(writer, 0));
+      newest.setLong(2, key(writer + 1, 0));
       try (ResultSet row = newest.executeQuery()) {
         long id = row.next() ? row.getLong(1) : 0;
-        return id == 0 ? 0 : id - LoadRows.key(writer, 0);
+        return id == 0 ? 0 : id - key(writer, 0);
       }
     } catch (SQLException e) {
       throw new SampleShopException("read the newest row", e);

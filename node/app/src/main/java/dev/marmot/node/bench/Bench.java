@@ -145,7 +145,7 @@ public final class Bench {
                   Processes.emptyMillis(options)));
       case HOOKS -> TriggerCosts.measure(rig);
       case IDLE -> Processes.idle(rig);
-      case HEADLINE -> headline(rig);
+      case HEADLINE -> Headline.measure(rig);
       case LARGE -> Large.measure(rig);
       case DELAY -> Delay.measure(rig);
       case BULK -> Loads.bulk(rig);
@@ -156,21 +156,6 @@ public final class Bench {
       case PROXY, FAILOVER, DIRECTORY ->
           throw new IllegalArgumentException(scenario + " needs a primary");
     };
-  }
-
-  private List<Measurement> headline(Rig rig) throws IOException, InterruptedException {
-    if (options.rqlite().isEmpty()) {
-      return Headline.measure(rig, Optional.empty());
-    }
-    Rqlite rqlite =
-        new Rqlite(options.rqlite().get(), rig.folder().directory().resolve("rqlite"), options);
-    AtEnd end = new AtEnd(rqlite::close);
-    try {
-      rqlite.start();
-      return Headline.measure(rig, Optional.of(rqlite));
-    } finally {
-      end.close();
-    }
   }
 
   private void end(LocalCluster cluster, ProxiedCluster proxied, LocalFolder folder) {

@@ -16,7 +16,6 @@ import java.util.Set;
  * @param tables over which they are spread
  * @param databaseRows that the files have before
  * @param tls whether the nodes speak TLS to each other
- * @param rqlite its server, to compare with
  * @param program how to start a {@code marmot} process, without its arguments
  */
 public record BenchOptions(
@@ -31,7 +30,6 @@ public record BenchOptions(
     int tables,
     int databaseRows,
     boolean tls,
-    Optional<Path> rqlite,
     List<String> program) {
   public BenchOptions {
     scenarios = Set.copyOf(scenarios);

@@ -1,13 +1,12 @@
 package dev.marmot.node.bench;
 
+import dev.marmot.sqlite.sample.LoadTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.IntStream;
 
-/** The same loads on Marmot and, as the baseline, on another system. Stateless. */
+/** Latency, bulk rate, memory and restart of one cluster, in that order. Stateless. */
 final class Headline {
   private static final int COMMITS_A_SECOND = 100;
   private static final int WARM_UP_RATE = 300;
@@ -16,39 +15,21 @@ final class Headline {
 
   private Headline() {}
 
-  /** One cluster is idle while the other is under load. */
-  static List<Measurement> measure(Rig rig, Optional<Contender> other)
-      throws IOException, InterruptedException {
-    BenchOptions options = rig.options();
-    Contender marmot = new MarmotContender(rig);
-    List<Measurement> theirs =
-        new ArrayList<>(other.map(it -> loads(it, options)).orElse(List.of()));
-    List<Measurement> ours = new ArrayList<>(loads(marmot, options));
+  static List<Measurement> measure(Rig rig) throws IOException, InterruptedException {
+    List<Measurement> found = new ArrayList<>(loads(rig));
     Thread.sleep(REST.toMillis()); // a node returns memory only after an idle time
-    ours.addAll(atRest(marmot, options.nodes()));
-    if (other.isEmpty()) {
-      return ours;
-    }
-    theirs.addAll(atRest(other.get(), options.nodes()));
-    return IntStream.range(0, ours.size())
-        .mapToObj(
-            i ->
-                Measurement.of(
-                    ours.get(i).what(),
-                    ours.get(i).value(),
-                    ours.get(i).unit(),
-                    theirs.get(i).value()))
-        .toList();
+    found.addAll(atRest(rig));
+    return found;
   }
 
-  private static List<Measurement> loads(Contender system, BenchOptions options) {
+  private static List<Measurement> loads(Rig rig) {
+    BenchOptions options = rig.options();
     int nodes = options.nodes();
     var unused =
-        Arrivals.delays(
-            system, nodes, nodes, WARM_UP_RATE, Math.min(WARM_UP_SECONDS, options.seconds()));
+        Arrivals.delays(rig, nodes, WARM_UP_RATE, Math.min(WARM_UP_SECONDS, options.seconds()));
     List<Measurement> found = new ArrayList<>();
     for (int writers : List.of(1, nodes)) {
-      long[] delays = Arrivals.delays(system, nodes, writers, COMMITS_A_SECOND, options.seconds());
+      long[] delays = Arrivals.delays(rig, writers, COMMITS_A_SECOND, options.seconds());
       String what = "write to visible, " + (writers == 1 ? "one writer" : "all nodes write");
       found.add(
           Measurement.of(
@@ -59,28 +40,29 @@ final class Headline {
     found.add(
         Measurement.of(
             "transactions of " + Loads.USUAL + " until all have them",
-            bulk(system, options),
+            bulk(rig),
             Unit.ROWS_A_SECOND));
     return found;
   }
 
-  private static double bulk(Contender system, BenchOptions options) {
-    long first = Arrivals.next(system, 1);
+  private static double bulk(Rig rig) {
+    BenchOptions options = rig.options();
+    long first = Arrivals.next(rig, 1);
     int rows = options.rows();
     long begin = System.nanoTime();
-    try (Contender.Writer writer = system.writer(1)) {
+    try (LoadTable writer = rig.open(1)) {
+      writer.stopSyncing();
       for (int done = 0; done < rows; done += Loads.USUAL) {
-        writer.insert(first + done, Math.min(Loads.USUAL, rows - done));
+        writer.insert(1, first + done, Math.min(Loads.USUAL, rows - done));
       }
     }
-    Arrivals.awaitEverywhere(system, options.nodes(), 1, first + rows - 1);
+    Arrivals.awaitEverywhere(rig, 1, first + rows - 1);
     return Loads.perSecond(rows, System.nanoTime() - begin);
   }
 
-  private static List<Measurement> atRest(Contender system, int nodes)
-      throws IOException, InterruptedException {
+  private static List<Measurement> atRest(Rig rig) throws IOException, InterruptedException {
     List<Measurement> found = new ArrayList<>();
-    Processes.residentMebibytes(system.pid(nodes))
+    Processes.residentMebibytes(rig.last())
         .ifPresent(
             size ->
                 found.add(
@@ -88,7 +70,7 @@ final class Headline {
     found.add(
         Measurement.of(
             "that node is ready again after kill -9",
-            system.restart(nodes).toNanos() / 1e6,
+            rig.restartLast().toNanos() / 1e6,
             Unit.MILLISECONDS));
     return found;
   }

@@ -70,7 +70,7 @@ final class Processes {
   }
 
   static List<Measurement> restart(Rig rig) throws IOException, InterruptedException {
-    double took = new MarmotContender(rig).restart(rig.options().nodes()).toNanos() / 1e6;
+    double took = rig.restartLast().toNanos() / 1e6;
     return List.of(
         Measurement.of(
             "ready again after kill -9", took, Unit.MILLISECONDS, emptyMillis(rig.options())));
@@ -158,11 +158,9 @@ final class Processes {
 
   /** Empty where that is not Linux. */
   static OptionalDouble residentMebibytes(LocalNode node) throws IOException {
-    return residentMebibytes(node.process().pid());
-  }
-
-  static OptionalDouble residentMebibytes(long pid) throws IOException {
-    return status(pid).stream().mapToDouble(lines -> number(lines, "VmRSS") / KIB).findAny();
+    return status(node.process().pid()).stream()
+        .mapToDouble(lines -> number(lines, "VmRSS") / KIB)
+        .findAny();
   }
 
   /** A number in what Linux says of a node, such as Threads. */

@@ -2,7 +2,9 @@ package dev.marmot.node.bench;
 
 import dev.marmot.node.local.LocalCluster;
 import dev.marmot.node.local.LocalFolder;
+import dev.marmot.node.local.LocalNode;
 import dev.marmot.sqlite.sample.LoadTable;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -36,6 +38,18 @@ record Rig(LocalCluster cluster, LocalFolder folder, BenchOptions options) {
       newest = table.newest(writer);
     }
     return newest;
+  }
+
+  /** The last of the nodes that the cluster started with. */
+  LocalNode last() {
+    return cluster.nodes().get(options.nodes() - 1);
+  }
+
+  /** Kills that node and starts it again; returns how long it took to be ready. */
+  Duration restartLast() throws IOException, InterruptedException {
+    last().kill();
+    last().startAgain();
+    return cluster.awaitReady(last());
   }
 
   void create(Path file) {

@@ -10,9 +10,7 @@ public enum Scenario {
   HOOKS,
   /** What nodes take that have nothing to do. */
   IDLE,
-  /**
-   * Latency at random intervals, bulk load, memory afterwards and restart; the baseline is rqlite.
-   */
+  /** Latency at random intervals, bulk load, memory afterwards and restart. */
   HEADLINE,
   /** From a commit on one node until its row can be read on all others. */
   DELAY,

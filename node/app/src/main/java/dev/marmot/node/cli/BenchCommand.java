@@ -6,7 +6,6 @@ import dev.marmot.node.bench.BenchReport;
 import dev.marmot.node.bench.RunningBench;
 import dev.marmot.node.bench.Scenario;
 import dev.marmot.node.control.PaneClient;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -86,12 +85,6 @@ final class BenchCommand implements Callable<Integer> {
   private int largeRows;
 
   @Option(
-      names = "--rqlite",
-      paramLabel = "FILE",
-      description = "An rqlited program, which becomes the baseline of headline.")
-  private @Nullable Path rqlite;
-
-  @Option(
       names = "--tables",
       paramLabel = "N",
       defaultValue = "1",
@@ -168,10 +161,6 @@ final class BenchCommand implements Callable<Integer> {
     checkSizes();
     within("--seconds", seconds, 1, 3600);
     within("--compare", earlier.size(), 0, 2);
-    if (rqlite != null && !(Files.isRegularFile(rqlite) && Files.isExecutable(rqlite))) {
-      throw new ParameterException(
-          spec.commandLine(), "--rqlite: must be the executable file rqlited (got " + rqlite + ")");
-    }
     if (sweep != null) {
       return sweep(sweep);
     }
@@ -213,8 +202,7 @@ final class BenchCommand implements Callable<Integer> {
                 "--sweep",
                 "--dir",
                 "--tls",
-                "--large-rows",
-                "--rqlite")
+                "--large-rows")
             : List.of("--pane");
     for (String option : foreign) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
@@ -294,7 +282,6 @@ final class BenchCommand implements Callable<Integer> {
         tables,
         databaseRows,
         tls,
-        Optional.ofNullable(rqlite).map(Path::toAbsolutePath),
         ThisProgram.command());
   }
 
