@@ -73,7 +73,7 @@ final class ChangeStreams {
             start(
                 request,
                 new Subscriber(response, welcome, out, place -> {}),
-                fault -> replies.onError(Faults.toGrpc(fault)));
+                fault -> replies.onError(FaultCodes.toGrpc(fault)));
           }
         });
   }

@@ -3,20 +3,11 @@ package dev.marmot.node.control;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.raft.Failures;
 import dev.marmot.sqlite.feed.FeedGapException;
-import io.grpc.Metadata;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /** Brings failures into the one form that both transports translate. Pure functions. */
 public final class Faults {
-  /** In every refusal of a pane, so that a client knows it from what the network says. */
-  static final String ANSWER_NAME = "marmot-answer";
-
-  static final Metadata.Key<String> ANSWER =
-      Metadata.Key.of(ANSWER_NAME, Metadata.ASCII_STRING_MARSHALLER);
-
   private Faults() {}
 
   /** What a call failed of. */
@@ -37,15 +28,5 @@ public final class Faults {
     }
     String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     return new ControlException(Kind.FAILED, message, cause);
-  }
-
-  static StatusRuntimeException toGrpc(Throwable thrown) {
-    ControlException fault = of(thrown);
-    Metadata trailers = new Metadata();
-    trailers.put(ANSWER, fault.kind().name());
-    return Status.fromCode(fault.kind().grpc())
-        .withDescription(fault.getMessage())
-        .withCause(fault)
-        .asRuntimeException(trailers);
   }
 }

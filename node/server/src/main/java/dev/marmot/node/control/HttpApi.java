@@ -217,7 +217,7 @@ final class HttpApi {
 
   private static Reply error(Throwable thrown) {
     ControlException fault = Faults.of(thrown);
-    return Reply.of(fault.kind().http(), PROBLEM, problem(fault));
+    return Reply.of(FaultCodes.http(fault.kind()), PROBLEM, problem(fault));
   }
 
   private static Reply error(int status, String message) {
@@ -225,7 +225,8 @@ final class HttpApi {
   }
 
   static JsonObject problem(ControlException fault) {
-    return problem(fault.kind().http(), fault.kind().name(), String.valueOf(fault.getMessage()));
+    return problem(
+        FaultCodes.http(fault.kind()), fault.kind().name(), String.valueOf(fault.getMessage()));
   }
 
   /** An RFC 9457 problem; {@code error} repeats {@code detail} for clients of the first release. */

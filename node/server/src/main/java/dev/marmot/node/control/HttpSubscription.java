@@ -62,7 +62,8 @@ final class HttpSubscription {
    * it gets an error status only if asking again is futile.
    */
   void fail(ControlException fault) {
-    boolean passing = fault.kind() == ControlException.Kind.BUSY || fault.kind().http() >= 500;
+    boolean passing =
+        fault.kind() == ControlException.Kind.BUSY || FaultCodes.http(fault.kind()) >= 500;
     if (!response.headWritten() && !(sse && passing)) {
       HttpApi.refuse(request, fault);
       return;

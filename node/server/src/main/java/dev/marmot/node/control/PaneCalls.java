@@ -98,7 +98,7 @@ final class PaneCalls {
         reply.whenComplete(
             (value, thrown) -> {
               if (thrown != null) {
-                observer.onError(Faults.toGrpc(thrown));
+                observer.onError(FaultCodes.toGrpc(thrown));
               } else {
                 observer.onNext(value);
                 observer.onCompleted();

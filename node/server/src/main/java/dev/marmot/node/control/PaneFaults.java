@@ -25,9 +25,9 @@ record PaneFaults(Address pane, boolean changes, Duration timeout) {
   ControlException of(StatusRuntimeException failure, Supplier<Found> look) {
     Status status = failure.getStatus();
     Metadata trailers = failure.getTrailers();
-    if (trailers != null && trailers.containsKey(Faults.ANSWER)) {
+    if (trailers != null && trailers.containsKey(FaultCodes.ANSWER)) {
       return new ControlException(
-          Kind.of(status.getCode()), String.valueOf(status.getDescription()), failure);
+          FaultCodes.kind(status.getCode()), String.valueOf(status.getDescription()), failure);
     }
     return switch (look.get()) {
       case OTHER ->

@@ -201,8 +201,8 @@ final class Reception {
         request
             .response()
             .putHeader("Content-Type", "application/grpc")
-            .putHeader(Faults.ANSWER_NAME, refusal.kind().name())
-            .putHeader("grpc-status", String.valueOf(refusal.kind().grpc().value()))
+            .putHeader(FaultCodes.ANSWER_NAME, refusal.kind().name())
+            .putHeader("grpc-status", String.valueOf(FaultCodes.grpc(refusal.kind()).value()))
             .putHeader(
                 "grpc-message",
                 URLEncoder.encode(message, StandardCharsets.UTF_8).replace("+", "%20"))

@@ -17,7 +17,10 @@ class ErrorsReferenceTest {
                 .map(cells -> cells.subList(0, 3)))
         .containsExactlyElementsOf(
             Stream.of(Kind.values())
-                .map(kind -> List.of(kind.name(), "" + kind.http(), kind.grpc().name()))
+                .map(
+                    kind ->
+                        List.of(
+                            kind.name(), "" + FaultCodes.http(kind), FaultCodes.grpc(kind).name()))
                 .toList());
   }
 }
