@@ -20,12 +20,6 @@ public interface DecisionLog {
 
   void add(Event event);
 
-  /** Removes the events of one kind that have left a row under this key. */
-  void forget(Event.Kind kind, long keyHash);
-
-  /** Oldest first. */
-  List<Event> ofKind(Event.Kind kind);
-
   /** Keeps the patches that undo the updates of one change set. */
   void addInverses(long position, long file, List<RowImage> inverses);
 
@@ -65,13 +59,7 @@ public interface DecisionLog {
       /** The origin's file has a new row, for which another one stands in the mirror. */
       JOINED,
       /** The same, but the other row is a different one, which gets only the children. */
-      FOLLOWED,
-      /** Under the rules of format 5: a row has got another reference. */
-      MOVED,
-      /** The same: it was written while another row of its table was rejected for a value. */
-      CLAIMED,
-      /** The same: a race has left it without its parent. */
-      ORPHANED;
+      FOLLOWED;
 
       /** Whether it concerns only the origin's file. */
       public boolean isOfOrigin() {

@@ -4,8 +4,8 @@ package dev.marmot.sqlite;
  * What the order log has said about the mirror's role (docs/internals/merging.md#phases). The file
  * and its mirror both store it. Immutable.
  *
- * @param decidedSince the mirror decides constraints, and has the history from this position on; -1
- *     while it keeps the rules of format 5
+ * @param decidedSince the mirror has the history from this position on; -1 before its first change
+ *     set
  * @param termSince position of a primary's term whose earlier writes may still be on their way, so
  *     that tables go on merging; -1 for none
  */

@@ -66,9 +66,7 @@ public interface ReplicaStore
       /** Patches that set every column, and so leave no earlier write in the row. */
       PATCHED_ALL,
       /** Patches that change nothing. */
-      UNCHANGED,
-      /** No writes of their own: the former and the new key of each row whose key was changed. */
-      KEY_CHANGES;
+      UNCHANGED;
 
       private static final List<Sort> ALL = List.of(values());
 
@@ -82,14 +80,12 @@ public interface ReplicaStore
         };
       }
 
-      /** A repair may yield, and then leaves the earlier write in the row. */
       private static Sort ofPatch(RowImage row) {
         List<Edit.Former> former = row.edit().former();
         if (former.isEmpty()) {
           return UNCHANGED;
         }
         return former.size() == row.shape().columns().size()
-                && !row.isRepair()
                 && former.stream().noneMatch(Edit.Former::counter)
             ? PATCHED_ALL
             : PATCHED;
@@ -105,7 +101,7 @@ public interface ReplicaStore
         return isPatch() || this == INSERTED || this == UPDATED_WHOLE;
       }
 
-      /** The sort is stored in the high bits of the slot, which earlier formats left empty. */
+      /** The sort is stored in the high bits of the slot. */
       public int in(int slot) {
         return slot | (ALL.indexOf(this) << SORT_SHIFT);
       }

@@ -141,17 +141,6 @@ public record RowImage(
         originRowid);
   }
 
-  /** The same as a {@linkplain #isRepair repair}. */
-  public RowImage asRepair() {
-    return new RowImage(
-        shape, key, values, tombstone, over, keyHash, inserted, true, movable, ownership, edit);
-  }
-
-  /** Whether Marmot made this insert, patch or delete. It yields to every concurrent write. */
-  public boolean isRepair() {
-    return resent && (edit.isPatch() || edit.replaces());
-  }
-
   /** Whether it may stand for a row that was inserted and deleted before any node saw it. */
   public boolean isTransient() {
     return tombstone && (edit.isPatch() || (movable && edit.replaces()));

@@ -62,16 +62,6 @@ public final class RowPatches {
     return columns;
   }
 
-  /** Whether each column that a patch changes has its former value, or has its new one already. */
-  public static boolean isBasedOn(RowImage patch, RowImage row) {
-    List<SqliteValue> values = valuesFor(row, patch);
-    return patch.edit().former().stream()
-        .allMatch(
-            former ->
-                List.of(former.value(), patch.values().get(former.column()))
-                    .contains(values.get(former.column())));
-  }
-
   /** The part of a patch that changes the chosen columns. */
   public static RowImage part(RowImage patch, IntPredicate columns) {
     List<Edit.Former> former =

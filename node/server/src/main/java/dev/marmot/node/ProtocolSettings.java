@@ -35,7 +35,7 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));
-    replicator.decideIf(format::decides);
+
     replicator.breaker().limit(config.replication().maxRemovedRows());
     if (config.replication().schema() == SchemaMode.HOLD) {
       replicator.hold(SchemaHold.of(prepared.store().schema()));

@@ -28,16 +28,6 @@ record SqliteDecisions(OpenTransaction open, MergeState state, boolean isCopy)
   }
 
   @Override
-  public void forget(Event.Kind kind, long keyHash) {
-    open.run("write the history of a row", () -> state.history().remove(kind, keyHash));
-  }
-
-  @Override
-  public List<Event> ofKind(Event.Kind kind) {
-    return open.get("read the history", () -> state.history().ofKind(kind));
-  }
-
-  @Override
   public void addInverses(long position, long file, List<RowImage> inverses) {
     open.run("write the history", () -> state.history().addInverses(position, file, inverses));
   }

@@ -285,17 +285,11 @@ public final class ChangeLog implements AutoCloseable {
   public enum Effect {
     WRITTEN,
     DELETED,
-    /** An update has given the row another key. Before format 6, that reads as a write. */
+    /** An update has given the row another key. */
     MOVED,
     /** Marmot has logged the key, whose row may have been written or deleted. */
     UNKNOWN,
-    /**
-     * A release of format 4 or 5 has written it as a repair; the mark is 2^33 below that of a
-     * write.
-     */
-    REPAIRED,
-    /** The same for a delete; the mark is 2^34 above that of a write. */
-    REMOVED,
+
     /** Another node's write has replaced all that was written here up to then. */
     LOST
   }
@@ -305,15 +299,11 @@ public final class ChangeLog implements AutoCloseable {
     if (mark < -HookSql.DELETED) {
       return Effect.LOST;
     }
-    if (mark < -HookSql.DELETED / 2) {
-      return Effect.REPAIRED;
-    }
+
     if (HookSql.isMoved(mark)) {
       return Effect.MOVED;
     }
-    if (mark >= HookSql.DELETED * 3 / 2) {
-      return Effect.REMOVED;
-    }
+
     if (cause.table() >= HookSql.POSSIBLE || mark >= HookSql.DELETED / 2) {
       return Effect.DELETED;
     }

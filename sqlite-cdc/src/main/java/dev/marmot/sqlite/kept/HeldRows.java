@@ -100,13 +100,6 @@ public final class HeldRows implements AutoCloseable {
     }
   }
 
-  /** Whether a row is {@linkplain Held#CONTESTED contested}; on any connection. */
-  public static boolean anyContested(Connection connection) throws SQLException {
-    try (Query query = new Query(connection, "SELECT 1 FROM main.__marmot_held WHERE reason=?1")) {
-      return query.bind(1, Held.CONTESTED).number(0) != 0;
-    }
-  }
-
   private static Held held(Query.Row row) throws SQLException {
     return new Held(row.number(0), Images.of(row.bytes(1)), (int) row.number(2), row.text(3));
   }

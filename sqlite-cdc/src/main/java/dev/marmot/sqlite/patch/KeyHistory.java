@@ -63,7 +63,7 @@ final class KeyHistory {
   private long insert;
   private long reinsert;
   private long resend;
-  private long write;
+
   private long update;
 
   /** The newest UPDATE by which a row has left the key. */
@@ -161,12 +161,9 @@ final class KeyHistory {
       forgetWrites();
     } else if (cause.resent() || cause.withdrawn()) {
       resend = seq;
-      write = seq;
       forgetImages(); // other nodes may have another row
     } else {
-      boolean delete = effect == ChangeLog.Effect.DELETED || effect == ChangeLog.Effect.REMOVED;
-      boolean repair = effect == ChangeLog.Effect.REPAIRED || effect == ChangeLog.Effect.REMOVED;
-      write = repair ? write : seq;
+      boolean delete = effect == ChangeLog.Effect.DELETED;
       insert = cause.inserted() ? seq : insert;
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
@@ -322,7 +319,7 @@ final class KeyHistory {
     insert = 0;
     reinsert = 0;
     resend = 0;
-    write = newest;
+
     forgetImages();
   }
 
@@ -444,11 +441,6 @@ final class KeyHistory {
     return resend > covered(maxSeq);
   }
 
-  /** Whether all writes that those change sets do not have are repairs. */
-  boolean onlyRepairsAfter(long maxSeq) {
-    return newest > write && write <= covered(maxSeq);
-  }
-
   private long covered(long maxSeq) {
 
     int last = lastIndex(sent, maxSeq);
@@ -516,7 +508,7 @@ final class KeyHistory {
     put(out, key);
     out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
     out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
-    out.putLong(resend).putLong(write).putLong(update).putLong(moved).putLong(detached);
+    out.putLong(resend).putLong(update).putLong(moved).putLong(detached);
     sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -532,7 +524,7 @@ final class KeyHistory {
     history.insert = in.getLong();
     history.reinsert = in.getLong();
     history.resend = in.getLong();
-    history.write = in.getLong();
+
     history.update = in.getLong();
     history.moved = in.getLong();
     history.detached = in.getLong();

@@ -121,7 +121,7 @@ final class KeyMoves {
         // UPDATE OR REPLACE deletes the row under the new key without a trigger.
         leave(previous, List.of(), new Place(true, place(key).source()));
         leave(key, previous.key().key(), new Place(false, null));
-      } else if (effect == Effect.DELETED || effect == Effect.REMOVED || effect == Effect.MOVED) {
+      } else if (effect == Effect.DELETED || effect == Effect.MOVED) {
         leave(key, List.of(), new Place(false, place(key).source()));
       } else if (cause.inserted() || effect != Effect.WRITTEN) {
         Place place = place(key); // A REPLACE counts as an update.

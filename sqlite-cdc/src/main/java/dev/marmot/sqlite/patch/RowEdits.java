@@ -80,10 +80,6 @@ public final class RowEdits {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
       } else {
         edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
-        edited =
-            history != null && history.onlyRepairsAfter(afterSeq)
-                ? repair(edited, history)
-                : edited;
       }
       if (history != null && edited.edit().kind() != Edit.Kind.NONE) {
         rekeyed |= history.wasLeftAfter(afterSeq);
@@ -243,18 +239,6 @@ public final class RowEdits {
       }
     }
     return row.edited(Edit.INSERT, over);
-  }
-
-  /**
-   * For the pending repairs of format 4 or 5. A whole row could not yield. An empty patch makes
-   * this node check the ordered row again.
-   */
-  private RowImage repair(RowImage row, KeyHistory history) {
-    if (row.edit().isWhole()) {
-      Edit nothing = history.table().groups(policy, options).diff(row.values(), row.values());
-      return row.edited(nothing, true).asRepair();
-    }
-    return row.edit().isPatch() || row.edit().replaces() ? row.asRepair() : row;
   }
 
   /** The row without the writes that this capture takes; null if it is not known. */

@@ -34,8 +34,7 @@ public final class RowEvents {
   private final Query clear;
   private final Query ofKey;
   private final Query ofTable;
-  private final Query ofKind;
-  private final Query remove;
+
   private final Query addInverses;
   private final Query inverses;
 
@@ -44,8 +43,7 @@ public final class RowEvents {
     add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
     ofKey = new Query(connection, OF_KEY);
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
-    ofKind = new Query(connection, SELECT + "WHERE kind=?1 ORDER BY id");
-    remove = new Query(connection, "DELETE FROM __marmot__event WHERE new_key=?1 AND kind=?2");
+
     addInverses =
         new Query(connection, "INSERT INTO __marmot__event(position,file,before) VALUES(?1,?2,?3)");
     inverses =
@@ -133,14 +131,6 @@ public final class RowEvents {
 
   public List<Event> ofTable(String table, long after) throws SQLException {
     return read(ofTable.bind(1, after).bind(2, Sql.fold(table)));
-  }
-
-  public List<Event> ofKind(Event.Kind kind) throws SQLException {
-    return read(ofKind.bind(1, kind.name()));
-  }
-
-  public void remove(Event.Kind kind, long keyHash) throws SQLException {
-    remove.bind(1, keyHash).bind(2, kind.name()).update();
   }
 
   public void addInverses(long position, long file, List<RowImage> rows) throws SQLException {

@@ -28,7 +28,6 @@ import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
-import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.StoredPhase;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -296,7 +295,7 @@ public final class Staging {
       removeDeferred(side);
       storeParked(side);
       storeHidden(side);
-      requireNoContest(side, kind);
+
       statement.execute("DELETE FROM main.__marmot_parked");
       statement.execute("DELETE FROM main.__marmot_hidden");
       statement.execute("DELETE FROM main.__marmot_skipped");
@@ -404,22 +403,6 @@ public final class Staging {
         side.triggers().suspend(table.schema());
         table.delete(key.key());
       }
-    }
-  }
-
-  /**
-   * Under the rules of format 5, two ordered rows can have one UNIQUE value. A file does not know
-   * which of them the mirrors have rejected, and their settlement depends on that.
-   */
-  private void requireNoContest(WriteSide side, CopyKind kind) throws SQLException {
-    Connection copy = side.connection();
-    if (kind.use() == CopyKind.Use.SNAPSHOT
-        && StoredPhase.needsMirror(copy, options)
-        && !StoredPhase.load(copy).isDecided()
-        && HeldRows.anyContested(copy)) {
-      throw new SqliteReplicationException(
-          "cannot copy the file: a UNIQUE conflict is not settled yet; try again, or upgrade all nodes",
-          null);
     }
   }
 

@@ -505,7 +505,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   }
 
   /**
-   * The seed or settlement to propose. Call about once a second, in format 6.
+   * The seed to propose. Call about once a second.
    *
    * @param epoch in which this node sends
    */

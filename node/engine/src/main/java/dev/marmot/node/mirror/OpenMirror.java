@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -186,9 +185,8 @@ final class OpenMirror implements AutoCloseable {
       return false;
     }
     MirrorApplier next = applier();
-    // Until the switch of format, a node may return to a release that replays nothing.
-    boolean syncs =
-        step.syncs() || !standing.mayLag() || !standing.phase().orElseThrow().isDecided();
+
+    boolean syncs = step.syncs() || !standing.mayLag();
     mirror.syncEachCommit(syncs);
     mirror.keepFormerRows(step.keepsFormerRows());
     applier = null;
@@ -303,21 +301,14 @@ final class OpenMirror implements AutoCloseable {
     standing = standingOf(mirror);
   }
 
-  /** Its seed or its settlement, unless a fence is under way in this epoch of the node. */
+  /** Its seed, unless a fence is under way in this epoch of the node. */
   synchronized Optional<Fence> dueFence(long epoch) {
     if (proposal != null && proposal.epoch() == epoch) {
       return Optional.empty();
     }
-    Optional<Fence> due = mirror().seed().map(Seed::fence).or(this::settlement);
+    Optional<Fence> due = mirror().seed().map(Seed::fence);
     proposal = due.map(fence -> new Proposal(fence.getId(), epoch)).orElse(null);
     return due;
-  }
-
-  private Optional<Fence> settlement() {
-    return applier()
-        .settlement()
-        .map(
-            it -> Fence.newBuilder().setId(UUID.randomUUID().toString()).setSettlement(it).build());
   }
 
   @Override

@@ -54,7 +54,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   private volatile SchemaHold hold = SchemaHold.none();
   private volatile MirrorGate mirror = MirrorGate.NONE;
   private volatile Timings timings = Timings.NONE;
-  private volatile BooleanSupplier decides = () -> true;
+
   private volatile long newestEntry = LogPosition.NONE.index();
   private volatile long appliedAtStart = LogPosition.NONE.index();
   private volatile @Nullable Replication running;
@@ -149,16 +149,6 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     return mirror;
   }
 
-  /** See {@link Origin#decideIf}. Call before the start. */
-  public void decideIf(BooleanSupplier condition) {
-    decides = condition;
-  }
-
-  /** Whether this node's records say that the mirror decides. */
-  public boolean decides() {
-    return decides.getAsBoolean();
-  }
-
   /** Sets where schema changes wait. Call before the start. */
   public void hold(SchemaHold schema) {
     hold = schema;
@@ -200,7 +190,6 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
     Watchers watchers = new Watchers(onFence, onOlderCopy, hold, timings, onTerm, mirror);
     Replication replication = new Replication(parts, watchers, logs, leadsOrderLog);
 
-    replication.origin().decideIf(decides);
     running = replication;
     replication.start();
   }

@@ -149,7 +149,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
       keeper.maintain(store::sync);
       replicator
           .progress()
-          .filter(any -> replicator.decides())
           .flatMap(origin -> keeper.dueFence(origin.epoch()))
           .ifPresent(replicator::propose);
       gather = hasReaders() ? Duration.ZERO : UNREAD_GATHER;
@@ -236,7 +235,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
 
   @Override
   public boolean mayOmitIndexes() {
-    return replicator.progress().isPresent() && replicator.decides();
+    return replicator.progress().isPresent();
   }
 
   @Override

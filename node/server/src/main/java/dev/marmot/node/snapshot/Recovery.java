@@ -188,12 +188,9 @@ public final class Recovery implements AutoCloseable {
     }
   }
 
-  /** The last resort for a mirror. Members of format 5 would not know that theirs are replaced. */
+  /** The last resort for a mirror. */
   private void seed(MirrorSurvey.Result mirrors, long after) throws InterruptedException {
-    if (!replicator.decides()) {
-      problem =
-          "no member that answers has a mirror, and none is seeded until all members are up and upgraded";
-    } else if (!mirrors.majority()) {
+    if (!mirrors.majority()) {
       problem = "no member that answers has a mirror, and none is seeded until a majority is up";
     } else {
       problem = "no member that answers has a mirror, so one of them seeds it from its file";

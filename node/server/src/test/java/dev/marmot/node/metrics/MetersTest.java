@@ -83,12 +83,8 @@ class MetersTest {
             List.of(),
             System.currentTimeMillis() - millisAgo,
             false,
-            false,
-            false,
-            false,
             List.of(),
             KeyState.getDefaultInstance(),
-            false,
             DeferredKeys.getDefaultInstance()));
   }
 

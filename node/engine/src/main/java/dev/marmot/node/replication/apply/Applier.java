@@ -179,7 +179,7 @@ public final class Applier {
     for (Plan.Entry entry : plan.entries()) {
       for (Plan.Action action : entry.actions()) {
         ChangeSet changes = action.written().orElse(null);
-        if (changes == null || !changes.decided()) {
+        if (changes == null) {
           return false;
         }
         ofOtherFiles = changes.file() == file ? ofOtherFiles : newest;
@@ -215,7 +215,7 @@ public final class Applier {
 
   private static boolean needsMirror(Plan.Action action) {
     if (action instanceof Plan.Action.Fire fire) {
-      return fire.fence().hasSeed() || fire.fence().hasSettlement();
+      return fire.fence().hasSeed();
     }
     return action.rows() > 0 || (action.written().isPresent() && action.standsAlone());
   }

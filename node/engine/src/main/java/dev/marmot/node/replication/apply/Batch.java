@@ -112,8 +112,7 @@ final class Batch {
       phases.changePolicy(fence.getPolicy());
     } else if (fence.hasSettings()) {
       tx.changeSettings(fence.getSettings());
-    } else if (fence.hasSettlement()) {
-      rowRules.settle(fence.getSettlement(), position, slot);
+
     } else if (seeds) {
       phases.seed(position);
     }

@@ -124,7 +124,7 @@ final class Collisions {
    * changes do not replicate, so that there is no mirror.
    */
   private boolean keepsFirstClaim(MergeTarget target, ReplicaRow row) {
-    return changes.undoable() && target.policyMerges(row.image().table());
+    return target.policyMerges(row.image().table());
   }
 
   /** An unsent row of a deposed primary yields to what its successor has acknowledged. */

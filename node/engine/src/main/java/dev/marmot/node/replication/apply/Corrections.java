@@ -25,8 +25,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Makes the mirror valid where ordered rows violate a constraint: one that a schema change brings,
- * or one that the rules of format 5 have left to repairs
+ * Makes the mirror valid where ordered rows violate a constraint that a schema change brings
  * (docs/internals/merging.md#new-constraints). Confined to one decision.
  *
  * <p>A row returns to an earlier version, and is removed only if it is new. One without a usable
@@ -50,7 +49,7 @@ final class Corrections {
   private final Set<Change> fixed = new HashSet<>();
 
   /** The earlier versions of a row, the newest first; a tombstone if it is new. */
-  interface Versions {
+  private interface Versions {
     List<RowImage> before(RowImage row);
   }
 
@@ -103,19 +102,13 @@ final class Corrections {
   }
 
   /** For ordered rows that are rejected, or violate a CHECK. */
-  Decision ofRows(List<RowImage> invalid, Versions versions) {
+  private Decision ofRows(List<RowImage> invalid, Versions versions) {
     invalid.stream()
         .sorted(Comparator.comparingLong(window::positionOf).thenComparingLong(RowImage::keyHash))
         .forEach(row -> waiting.add(takeOut(row)));
     while (!waiting.isEmpty()) {
       place(waiting.remove(), versions);
     }
-    return finish();
-  }
-
-  /** For a stored row that lacks a parent. */
-  Decision ofOrphan(RowImage row) {
-    orphans.settle(row);
     return finish();
   }
 

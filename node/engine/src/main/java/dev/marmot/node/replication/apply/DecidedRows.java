@@ -81,11 +81,9 @@ final class DecidedRows {
     if (!mirrored || changes.rows().isEmpty()) {
       return;
     }
-    boolean former = !target().phase().isDecided();
+
     boolean contended = isContended(changes, window);
-    if (former) {
-      take(slot, () -> new FormerRules(tx, window, rules, applying).decide(rows));
-    } else if (contended || target().isCopy()) {
+    if (contended || target().isCopy()) {
       take(slot, () -> decide(rules, contended));
     }
     if (!target().isCopy() && !applying.own()) {
@@ -126,10 +124,10 @@ final class DecidedRows {
         : new Decider(tx, window, rules, applying, contended).decide(left);
   }
 
-  /** In place of rows, takes one of the decisions that an entry needs apart from them. */
-  void correct(int step, Supplier<Decision> decider) {
-    if (mirrored && target().phase().isDecided()) {
-      take(-1L - step, decider);
+  /** In place of rows, takes the decision about those that a schema change refuses. */
+  void correct() {
+    if (mirrored) {
+      take(-1, () -> new Corrections(tx, window, applying).ofSchemaChange());
     }
   }
 
@@ -173,7 +171,7 @@ final class DecidedRows {
     if (!decision.changesRows()) {
       return all;
     }
-    Set<Long> without = keys(joined(decision.kept(), corrections()));
+    Set<Long> without = keys(joined(decision.kept(), decision.derived()));
     Map<Long, RowImage> merged = Follower.byKey(decision.merged());
     return all.stream()
         .filter(it -> !without.contains(it.keyHash()))
@@ -190,11 +188,6 @@ final class DecidedRows {
   /** Whether an insert has become an update of the row that had its key. */
   static boolean joins(RowImage sent, RowImage ordered) {
     return sent.edit().kind() == Edit.Kind.INSERT && ordered.edit().kind() == Edit.Kind.WHOLE;
-  }
-
-  /** The rules of format 5 leave no trace of a displaced row in the writer window. */
-  private List<RowImage> corrections() {
-    return target().phase().isDecided() ? decision.derived() : List.of();
   }
 
   /** These, the ordered rows under its own keys, and those that a constraint has changed. */
@@ -223,7 +216,7 @@ final class DecidedRows {
    */
   List<WriterEntry> writers(int slot) {
     long position = applying.position();
-    return decision.changesRows() && target().phase().isDecided()
+    return decision.changesRows()
         ? WriterWindow.entries(
             Applying.ofMirror(-1, position).changes(), decision.derived(), position, slot)
         : List.of();

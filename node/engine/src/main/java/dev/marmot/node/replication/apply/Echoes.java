@@ -148,7 +148,7 @@ final class Echoes {
   private boolean changesPhase(ChangeSet changes, WriterWindow window) {
     return outlook
         .mirrorPhase()
-        .filter(it -> Phases.switches(it, changes) || Phases.endsMerging(it, changes, window))
+        .filter(it -> !it.isDecided() || Phases.endsMerging(it, changes, window))
         .isPresent();
   }
 

@@ -21,7 +21,7 @@ final class InsertedKeys {
   private static final int ANY = 0;
   private static final int IN_FOREIGN_BLOCK = 1;
 
-  /** From format 4 on, in place of that: SQLite has chosen the key, so its row can be evicted. */
+  /** In place of that: SQLite has chosen the key, so its row can be evicted. */
   private static final int OVERRUN = 2;
 
   private record Place(int origin, long table, long kind) {}
@@ -52,7 +52,7 @@ final class InsertedKeys {
         long key = image.rowid().getAsLong();
         raise(largest, changes.origin(), table, ANY, key);
         if (image.ownership() == RowImage.KeyOwnership.FOREIGN) {
-          int kind = image.movable() && changes.undoable() ? OVERRUN : IN_FOREIGN_BLOCK;
+          int kind = image.movable() ? OVERRUN : IN_FOREIGN_BLOCK;
           raise(largest, changes.origin(), table, kind, key);
         }
       }

@@ -4,13 +4,11 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
-import dev.marmot.proto.v1.Settlement;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.FeedStore;
-import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.PreparedMigration;
 import java.util.List;
@@ -37,10 +35,6 @@ public final class MirrorApplier {
   private final Planner planner;
   private final WriterWindow window;
   private final Migrations migrations;
-  private boolean proposed;
-
-  /** Once the mirror decides, no further violation arises. */
-  private boolean settled;
 
   public MirrorApplier(
       OrderedLogs logs, ChunkIndex chunks, FeedStore mirror, ProtocolRules protocol) {
@@ -80,20 +74,6 @@ public final class MirrorApplier {
           fences(plan).forEach(fences);
         });
     return next.isPresent();
-  }
-
-  /** What this mirror knows of violations that no repair has followed. Call only in format 6. */
-  public Optional<Settlement> settlement() {
-    Optional<MergePhase> phase = store.outlook().mirrorPhase();
-    if (phase.isEmpty() || settled) {
-      return Optional.empty();
-    }
-    try (ApplyTransaction tx = store.begin()) {
-      Optional<Settlement> due = new Unsettled(tx, window).proposal(!proposed);
-      proposed |= due.isPresent();
-      settled = due.isEmpty() && phase.get().isDecided();
-      return due;
-    }
   }
 
   private static Stream<Fence> fences(Plan plan) {

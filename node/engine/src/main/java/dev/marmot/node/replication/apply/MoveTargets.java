@@ -48,7 +48,7 @@ record MoveTargets(
    */
   long[] of(List<RowImage> rows) {
     RowImage last = rows.get(rows.size() - 1);
-    if (!changes.undoable() || last.ownership() == RowImage.KeyOwnership.NONE) {
+    if (last.ownership() == RowImage.KeyOwnership.NONE) {
       return fixed(rows);
     }
     long largest = Math.max(last.rowid().orElseThrow(), inserted.largest(last));
@@ -67,7 +67,7 @@ record MoveTargets(
       last = OptionalLong.of(keys[i]);
     }
     tx.move(new RowMove(NOBODY, 0, table, FIXED, last.orElseThrow(), 0));
-    if (changes.undoable() && rules.keep(Rule.MOVED_ROWS_ASCEND)) {
+    if (rules.keep(Rule.MOVED_ROWS_ASCEND)) {
       Arrays.sort(keys);
     }
     return keys;

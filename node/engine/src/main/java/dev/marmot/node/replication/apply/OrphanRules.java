@@ -85,21 +85,6 @@ final class OrphanRules {
     }
   }
 
-  /** Decides about a stored row that a race has left without its parent in the past. */
-  void settle(RowImage row) {
-    for (Reference reference : target.constraints().from(row.table())) {
-      reference
-          .of(row)
-          .filter(values -> reference.parent(values).isEmpty())
-          .filter(values -> draft.fit().under(row).map(draft.fit()::isSettled).orElse(true))
-          .ifPresent(
-              values ->
-                  resolve(
-                      new Child(row, reference, values),
-                      new Fate(Optional.empty(), Optional.empty(), false, false, 0)));
-    }
-  }
-
   /** Empty if the child has its parent, or its application wanted it to have none. */
   private Optional<Fate> fate(Child child) {
     Optional<Change> own = draft.fit().under(child.row());

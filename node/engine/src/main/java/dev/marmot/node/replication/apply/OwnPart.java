@@ -47,7 +47,7 @@ record OwnPart(ChangeSet largest, List<Integer> counts, List<WriterEntry> writer
           new Kind(row.shape(), row.ownership(), row.movable(), edited, key / MoveTargets.RANGE);
       kinds.computeIfAbsent(kind, it -> new ArrayList<>()).add(row);
     }
-    if (!part.decided() || kinds.size() > MAX_KINDS) {
+    if (kinds.size() > MAX_KINDS) {
       return Optional.empty();
     }
     List<RowImage> largest =

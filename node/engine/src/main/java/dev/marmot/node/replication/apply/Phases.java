@@ -17,11 +17,6 @@ record Phases(ApplyTransaction tx, WriterWindow window) {
     return tx.merging().filter(MergeTarget::usesMirror);
   }
 
-  /** Whether this change set ends the rules of format 5. */
-  static boolean switches(MergePhase phase, ChangeSet changes) {
-    return changes.decided() && !phase.isDecided();
-  }
-
   /** Whether a primary has sent it after all its writes from before its term were settled. */
   static boolean endsMerging(MergePhase phase, ChangeSet changes, WriterWindow window) {
     return phase.outlastsTerm()
@@ -39,7 +34,7 @@ record Phases(ApplyTransaction tx, WriterWindow window) {
     MergePhase phase = target.phase();
     if (endsMerging(phase, changes, window)) {
       reset(target);
-    } else if (switches(phase, changes)) {
+    } else if (!phase.isDecided()) {
       target.changePhase(new MergePhase(window.afterLastRow(), phase.termSince()));
     }
   }

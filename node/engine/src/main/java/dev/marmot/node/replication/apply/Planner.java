@@ -303,12 +303,8 @@ public final class Planner {
         load.schema(),
         record.getCapturedMillis(),
         record.getUnfinished(),
-        record.getResendsYield(),
-        record.getUndoable(),
-        record.getValidated(),
         record.getChecksumsList(),
         record.getKeys(),
-        record.getDecided(),
         record.getDeferred());
   }
 

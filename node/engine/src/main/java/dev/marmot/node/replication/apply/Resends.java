@@ -24,16 +24,16 @@ import java.util.Optional;
 record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered) {
   /**
    * A row that is only resent has no effect where another node wrote it meanwhile. Its origin sends
-   * the present row instead, for nodes of a release without this rule.
+   * the present row instead.
    */
   ChangeSet withoutStale(ChangeSet changes, boolean own) {
-    if (!changes.resendsYield() || !window.hasUnseen(changes)) {
+    if (!window.hasUnseen(changes)) {
       return changes;
     }
     List<RowImage> fresh = new ArrayList<>();
     for (RowImage image : changes.rows()) {
       WriterEntry writer =
-          image.resent() && !image.over() && !image.isRepair()
+          image.resent() && !image.over()
               ? window.lastWriter(image.keyHash(), changes.origin(), changes.file())
               : null;
       if (writer == null
@@ -53,8 +53,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
    */
   void noteUnseenDelete(ReplicaRow row, Applying applying) {
     MergeTarget target = tx.merging().orElseThrow();
-    if (applying.changes().undoable()
-        && target.mayHaveUnseenWrites(row)
+    if (target.mayHaveUnseenWrites(row)
         && updatesExistingRow(row.image())
         && row.pending().isEmpty()
         && row.stored().isEmpty()
@@ -84,10 +83,9 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
   ReplicaRow override(ReplicaRow row, RowState.Race race, Applying applying) {
     ChangeSet changes = applying.changes();
     RowImage sent = row.image();
-    // What an older release resends is no write, so a resend of this node does not yield to it.
-    if (applying.own()
-        || (sent.resent() && !changes.resendsYield())
-        || Resolver.isDropped(sent, race)) {
+
+    if (applying.own() || race.replacer() != null) {
+
       return row;
     }
     boolean keptDelete = isKeptDelete(row);
@@ -142,7 +140,7 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
   }
 
   private static boolean mayBeFromVerify(RowImage sent) {
-    return sent.over() && (RowRules.isBareTombstone(sent) || (sent.resent() && !sent.isRepair()));
+    return sent.over() && (RowRules.isBareTombstone(sent) || sent.resent());
   }
 
   /** Logs a pending row, in place of an older version that has lost in the same way. */

@@ -56,15 +56,9 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
    */
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}
 
-  /** Whether the image has no effect, whatever the ordered row is. */
-  static boolean isDropped(RowImage sent, RowState.Race race) {
-    return race.replacer() != null
-        || (race.concurrent() && sent.isRepair() && sent.edit().replaces());
-  }
-
   /** Whether it is applied to the ordered row, instead of replacing it. */
   static boolean isMerged(RowImage sent, RowState.Race race) {
-    return race.concurrent() && sent.edit().isPatch() && !isDropped(sent, race);
+    return race.concurrent() && sent.edit().isPatch() && race.replacer() == null;
   }
 
   /**
@@ -72,9 +66,9 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
    */
   Resolution resolve(RowImage sent, RowState key, @Nullable Checks checks) {
     RowImage ordered = key.ordered();
-    if (isDropped(sent, key.race())) {
-      return new Resolution(
-          Effect.DROPPED, sent, key, ordered, dropped(sent, key.race().replacer()));
+    WriterEntry replacer = key.race().replacer();
+    if (replacer != null) {
+      return new Resolution(Effect.DROPPED, sent, key, ordered, dropped(sent, replacer));
     }
     if (!isMerged(sent, key.race())) {
       return new Resolution(Effect.AS_SENT, sent, key, sent, replaced(sent, key));
@@ -92,10 +86,8 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   }
 
   /** A delete or an insert wins over the updates and deletes that had not seen it. */
-  private List<Conflict> dropped(RowImage sent, @Nullable WriterEntry replacer) {
-    if (replacer == null
-        || sent.isRepair()
-        || (sent.tombstone() && replacer.sort() == WriterEntry.Sort.DELETED)
+  private List<Conflict> dropped(RowImage sent, WriterEntry replacer) {
+    if ((sent.tombstone() && replacer.sort() == WriterEntry.Sort.DELETED)
         || (sent.edit().isPatch() && sent.edit().former().isEmpty())) {
       return List.of();
     }
@@ -129,9 +121,7 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     if (patch.tombstone()) {
       return null; // its row was inserted and deleted again
     }
-    if (patch.isRepair()) {
-      return !ordered.tombstone() && RowPatches.isBasedOn(patch, ordered) ? patch : null;
-    }
+
     if (ordered.tombstone()) {
       boolean restores = patch.edit().claims();
       if (!restores && !patch.edit().former().isEmpty()) {

@@ -5,19 +5,14 @@ import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
-import dev.marmot.proto.v1.Settlement;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Supplier;
-import java.util.stream.LongStream;
 
 /**
  * What an accepted change set does to the rows of this node (docs/internals/protocol.md#apply).
@@ -114,29 +109,8 @@ public final class RowRules {
     if (!remembersWriters) {
       return;
     }
-    List<WriterEntry> writers =
-        new ArrayList<>(
-            WriterWindow.entries(changes, withoutRepeatedDeletes(changes, rows), position, slot));
-    // Nodes of format 5 read these from a snapshot; earlier ones cannot.
-    long[] changedKeys =
-        changes.decided() || !changes.undoable()
-            ? new long[0]
-            : rows.stream()
-                .filter(row -> !row.edit().newKey().isEmpty())
-                .flatMapToLong(
-                    row ->
-                        LongStream.of(row.keyHash(), tx.under(row, row.edit().newKey()).keyHash()))
-                .toArray();
-    if (changedKeys.length > 0) {
-      writers.add(
-          new WriterEntry(
-              position,
-              WriterEntry.Sort.KEY_CHANGES.in(slot),
-              changes.origin(),
-              changes.file(),
-              changedKeys));
-    }
-    writers.forEach(this::addWriter);
+    WriterWindow.entries(changes, withoutRepeatedDeletes(rows), position, slot)
+        .forEach(this::addWriter);
   }
 
   private void addWriter(WriterEntry writer) {
@@ -145,10 +119,8 @@ public final class RowRules {
   }
 
   /** A resent tombstone says nothing of its row, so in the window it would hide the delete. */
-  private List<RowImage> withoutRepeatedDeletes(ChangeSet changes, List<RowImage> rows) {
-    if (!changes.undoable()
-        || tx.hasOneWriter()
-        || rows.stream().noneMatch(RowRules::isBareTombstone)) {
+  private List<RowImage> withoutRepeatedDeletes(List<RowImage> rows) {
+    if (tx.hasOneWriter() || rows.stream().noneMatch(RowRules::isBareTombstone)) {
       return rows;
     }
     return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(row)).toList();
@@ -231,20 +203,8 @@ public final class RowRules {
   /** Call after the rows of a schema change: ordered rows may violate its constraints. */
   void enforceSchema(ChangeSet changes, long position, int slot) {
     Applying applying = new Applying(changes, false, position);
-    correct(applying, 0, slot, () -> new Corrections(tx, window, applying).ofSchemaChange());
-  }
-
-  /** Decides what the rules of format 5 have left to repairs. */
-  void settle(Settlement settlement, long position, int slot) {
-    List<Supplier<Decision>> steps = new Unsettled(tx, window).steps(settlement, position);
-    for (int step = 0; step < steps.size(); step++) {
-      correct(Applying.ofMirror(-1, position), step, slot, steps.get(step));
-    }
-  }
-
-  private void correct(Applying applying, int step, int slot, Supplier<Decision> decider) {
     DecidedRows decided = new DecidedRows(tx, window, applying);
-    decided.correct(step, decider);
+    decided.correct();
     decided.writers(slot).forEach(this::addWriter);
     decided.follow(self);
   }

@@ -121,16 +121,12 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
   Resolver.@Nullable Checks checks(ReplicaRow row, RowState key) {
     if (key.ordered() == null
         || !Resolver.isMerged(row.image(), key.race())
-        || !changes().undoable()
         || !target().keeps(MergeRule.SUMS_ARE_CHECKED)) {
       return null;
     }
     return target()
         .groups(row)
-        .filter(
-            it ->
-                !it.counters().isEmpty()
-                    || (changes().validated() && target().hasGeneratedColumns(row)))
+        .filter(it -> !it.counters().isEmpty() || target().hasGeneratedColumns(row))
         .map(
             groups -> new Resolver.Checks(groups, merged -> target().violatesCheck(tx.row(merged))))
         .orElse(null);

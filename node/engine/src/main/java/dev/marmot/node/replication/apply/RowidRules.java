@@ -96,9 +96,7 @@ public final class RowidRules {
                 && it.reusesKey()
                 && window.insertedAt(it.keyHash(), changes.base(), changes.origin(), changes.file())
                     >= 0;
-    return changes.undoable()
-            && window.hasUnseen(changes)
-            && changes.rows().stream().anyMatch(collides)
+    return window.hasUnseen(changes) && changes.rows().stream().anyMatch(collides)
         ? changes.with(
             changes.rows().stream()
                 .map(it -> collides.test(it) ? it.numbered(true, it.ownership()) : it)
@@ -174,9 +172,7 @@ public final class RowidRules {
       MoveTargets targets = new MoveTargets(tx, inserted, rules, changes);
       targets.closeEntered();
       for (List<RowImage> rows : colliding.values()) {
-        if (changes.undoable()) {
-          rows.sort(Comparator.comparingLong(it -> it.rowid().orElseThrow()));
-        }
+        rows.sort(Comparator.comparingLong(it -> it.rowid().orElseThrow()));
         long[] keys = targets.of(rows);
         for (int i = 0; i < keys.length; i++) {
           RowImage row = rows.get(i);

@@ -145,7 +145,7 @@ public final class WriterWindow {
       WriterEntry entry = unsorted.removeFirst();
       onRollBack(() -> unsorted.addFirst(entry));
       WriterEntry.Sort sort = entry.sort();
-      if (sort == WriterEntry.Sort.UNCHANGED || sort == WriterEntry.Sort.KEY_CHANGES) {
+      if (sort == WriterEntry.Sort.UNCHANGED) {
         continue;
       }
       for (long hash : entry.keyHashes()) {
@@ -234,14 +234,9 @@ public final class WriterWindow {
       if (entry.position() <= position) {
         break;
       }
-      behind += size(entry);
+      behind += entry.keyHashes().length;
     }
     return start <= position + 1 && behind <= capacity;
-  }
-
-  /** Each row counts once. */
-  private static int size(WriterEntry entry) {
-    return entry.sort() == WriterEntry.Sort.KEY_CHANGES ? 0 : entry.keyHashes().length;
   }
 
   /** By key hash, what was written after a position; the window must reach back to it. */
@@ -250,7 +245,7 @@ public final class WriterWindow {
     Map<Long, Since> writes = new HashMap<>();
     for (WriterEntry entry : entries) {
       WriterEntry.Sort sort = entry.sort();
-      if (sort == WriterEntry.Sort.UNCHANGED || sort == WriterEntry.Sort.KEY_CHANGES) {
+      if (sort == WriterEntry.Sort.UNCHANGED) {
         continue;
       }
       for (long hash : entry.keyHashes()) {
@@ -391,7 +386,7 @@ public final class WriterWindow {
       beforeLastWriter = last.position();
     }
     entries.addLast(entry);
-    keys += size(entry);
+    keys += entry.keyHashes().length;
     unsorted.addLast(entry);
     onRollBack(
         () -> {
@@ -402,7 +397,7 @@ public final class WriterWindow {
 
   /** The oldest one, which has left the entries already. */
   private void forget(WriterEntry entry) {
-    keys -= size(entry);
+    keys -= entry.keyHashes().length;
     onRollBack(() -> entries.addFirst(entry));
     if (unsorted.size() > entries.size()) {
       unsorted.removeFirst();

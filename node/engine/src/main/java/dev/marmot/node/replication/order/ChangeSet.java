@@ -20,12 +20,8 @@ import java.util.List;
  * @param schema what its application changed in the schema before it wrote the rows
  * @param capturedMillis when its origin found the rows, since 1970 by its clock; 0 when unknown
  * @param unfinished its origin has changed or deleted further rows and has not sent them yet
- * @param resendsYield its resent rows lose against writes that the origin had not seen
- * @param undoable its writes are undone where they violate a constraint of a table that merges
- * @param validated see {@code Record.validated}
  * @param checksums of the tables that schema changes rewrote, with these rows applied
  * @param keys what a single writer's file has besides its rows
- * @param decided see {@code Record.decided}
  * @param deferred the ordered writes that its origin had not taken
  */
 public record ChangeSet(
@@ -38,12 +34,8 @@ public record ChangeSet(
     List<SchemaPart> schema,
     long capturedMillis,
     boolean unfinished,
-    boolean resendsYield,
-    boolean undoable,
-    boolean validated,
     List<TableChecksum> checksums,
     KeyState keys,
-    boolean decided,
     DeferredKeys deferred) {
   public ChangeSet {
     rows = List.copyOf(rows);
@@ -64,12 +56,8 @@ public record ChangeSet(
         List.of(),
         0,
         false,
-        false,
-        false,
-        false,
         List.of(),
         KeyState.getDefaultInstance(),
-        false,
         DeferredKeys.getDefaultInstance());
   }
 
@@ -92,10 +80,7 @@ public record ChangeSet(
 
   /** The same with other rows. */
   public ChangeSet with(List<RowImage> other) {
-    return with(other, deferred);
-  }
 
-  private ChangeSet with(List<RowImage> other, DeferredKeys untaken) {
     return new ChangeSet(
         id,
         maxSeq,
@@ -106,18 +91,9 @@ public record ChangeSet(
         schema,
         capturedMillis,
         unfinished,
-        resendsYield,
-        undoable,
-        validated,
         checksums,
         keys,
-        decided,
-        untaken);
-  }
-
-  /** The same as a node of format 5 reads it. */
-  public ChangeSet withoutDeferred() {
-    return with(rows, DeferredKeys.getDefaultInstance());
+        deferred);
   }
 
   /** Whether any row says what was done to it. */

@@ -1,7 +1,6 @@
 package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
@@ -27,7 +26,7 @@ public final class EntryBuilder {
 
   public static ByteString order(List<OrderItem> items) {
     return OrderLogEntry.newBuilder()
-        .setFormat(items.stream().mapToInt(EntryBuilder::format).max().orElse(EntryParser.CURRENT))
+        .setFormat(EntryParser.NEWEST)
         .addAllItems(items)
         .build()
         .toByteString();
@@ -41,21 +40,6 @@ public final class EntryBuilder {
             .setPrimary(primary)
             .setStandbyWrites(standbyWrites);
     return order(List.of(OrderItem.newBuilder().setTerm(next).build()));
-  }
-
-  /** The lowest format that has the item's fields: a node that does not know it stops there. */
-  private static int format(OrderItem item) {
-    Record record = item.getRecord();
-    if (record.getDecided()) {
-      return ClusterFormat.DECIDING;
-    }
-    if (record.getFence().hasSettings() || record.getUndoable()) {
-      return 4;
-    }
-    if (item.hasTerm() || record.getContinued() || record.getJoined() || record.getUnfinished()) {
-      return 3;
-    }
-    return record.getSchemaChunks() > 0 ? EntryParser.SCHEMA_CHUNKS : EntryParser.CURRENT;
   }
 
   /** Whether one more record fits, which would bring the entry to this many rows and bytes. */

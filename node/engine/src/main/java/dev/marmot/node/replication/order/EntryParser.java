@@ -27,9 +27,6 @@ public final class EntryParser {
   /** What this version writes wherever it is enough. */
   public static final int CURRENT = 1;
 
-  /** A record has its schema changes in chunks. */
-  static final int SCHEMA_CHUNKS = 2;
-
   /** The newest that it reads. */
   public static final int NEWEST = ClusterFormat.SUPPORTED;
 

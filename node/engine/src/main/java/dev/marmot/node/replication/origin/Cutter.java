@@ -11,7 +11,6 @@ import dev.marmot.proto.v1.DeferredKeys;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
@@ -20,7 +19,6 @@ import dev.marmot.sqlite.codec.Slicer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
@@ -36,15 +34,11 @@ public final class Cutter {
   private final IntSupplier shards;
   private final int inlineLimit;
   private final ProtocolRules rules;
-  private final BooleanSupplier decides;
 
   /**
    * @param shards number of data shards now; where a chunk goes has no meaning
-   * @param decides whether the cluster uses a format in which the mirror decides
    */
-  public Cutter(
-      int self, IntSupplier shards, int inlineLimit, ProtocolRules rules, BooleanSupplier decides) {
-    this.decides = decides;
+  public Cutter(int self, IntSupplier shards, int inlineLimit, ProtocolRules rules) {
 
     this.self = self;
     this.shards = shards;
@@ -96,7 +90,7 @@ public final class Cutter {
     if (id.origin() != self) {
       throw new ProtocolViolation("cannot cut change set " + id + ": it is not of node " + self);
     }
-    boolean decided = decides.getAsBoolean();
+
     List<Piece> pieces = new ArrayList<>();
     Record schema = Record.newBuilder().addAllSchema(captured.schema()).build();
     if (!captured.schema().isEmpty() && schema.getSerializedSize() > room.schemaBytes()) {
@@ -105,9 +99,7 @@ public final class Cutter {
     int schemaChunks = pieces.size();
     long bytes =
         Slicer.slice(
-            decided ? captured.rows() : captured.rows().stream().map(Cutter::inFormatFive).toList(),
-            rules.pieceBytes(),
-            sliced.andThen(rows -> addPieces(pieces, rows)));
+            captured.rows(), rules.pieceBytes(), sliced.andThen(rows -> addPieces(pieces, rows)));
     boolean inline =
         pieces.size() == 1
             && pieces.size() > schemaChunks
@@ -125,10 +117,6 @@ public final class Cutter {
         .setSchemaChunks(schemaChunks)
         .setCapturedMillis(captured.atMillis())
         .setUnfinished(captured.unfinished())
-        .setResendsYield(captured.rows().stream().anyMatch(RowImage::resent))
-        .setUndoable(true)
-        .setValidated(true)
-        .setDecided(decided)
         .addAllChecksums(captured.checksums());
     if (captured.keys().getSerializedSize() > 0) {
       record.setKeys(captured.keys());
@@ -143,13 +131,6 @@ public final class Cutter {
     InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
     return f;
-  }
-
-  /** There, only a tombstone names a new key. */
-  private static RowImage inFormatFive(RowImage row) {
-    return row.edit().kind() != Edit.Kind.INSERT
-        ? row
-        : row.edited(Edit.of(row.edit().kind()), row.over());
   }
 
   /**
@@ -199,7 +180,6 @@ public final class Cutter {
             .setBase(state.position())
             .setSchemaVersion(state.schemaVersion())
             .setFence(fence)
-            .setDecided(decides.getAsBoolean())
             .build();
     return new InFlight(id, record, 0, 0);
   }

@@ -36,7 +36,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +70,6 @@ public final class Origin {
   /** Ids of the schema changes that were sent in this epoch. */
   private final Set<Long> sentSchema = new HashSet<>();
 
-  private BooleanSupplier decides = () -> true;
   private long epoch;
   private long number;
   private long capturedSeq;
@@ -115,8 +113,7 @@ public final class Origin {
     this.counter = counter;
     this.options = options;
     this.rules = rules;
-    this.cutter =
-        new Cutter(self, logs::shards, options.inlineLimit(), rules, () -> decides.getAsBoolean());
+    this.cutter = new Cutter(self, logs::shards, options.inlineLimit(), rules);
     this.large = new LargeTransactions(options.limits());
     this.proposals = new Proposals(logs, options.retryAfter(), wake);
     this.chunkSender = new ChunkSender(chunks, logs::shards, proposals);
@@ -146,13 +143,6 @@ public final class Origin {
     sentSchema.clear();
     hello = new Attempt();
     recordSender = new RecordSender(proposals, rules);
-  }
-
-  /**
-   * Marks records as decided only while this holds; by default it marks all. Call before a step.
-   */
-  public void decideIf(BooleanSupplier condition) {
-    decides = condition;
   }
 
   /**

@@ -55,7 +55,7 @@ class PlannerTest {
   }
 
   private void send(int number, RowImage... rows) {
-    Cutter cutter = new Cutter(ORIGIN, () -> 1, 0, ProtocolRules.ALL, () -> true);
+    Cutter cutter = new Cutter(ORIGIN, () -> 1, 0, ProtocolRules.ALL);
     InFlight cut =
         cutter.cut(
             new ChangeSetId(ORIGIN, 1, number),

@@ -20,8 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Races over generated schemas. {@code -Dfrom} and {@code -Dcount} choose the seeds, each of which
- * is one schema with twenty races, or {@code -Draces}. With {@code -Dformer=true} the first of them
- * is one that upgraded nodes meet under format 5.
+ * is one schema with twenty races, or {@code -Draces}.
  */
 @Tag("ci")
 final class GeneratedRacesTest {
@@ -36,7 +35,7 @@ final class GeneratedRacesTest {
     int races = 0;
     for (long seed = from; seed < from + Integer.getInteger("count", 15); seed++) {
       Path place = Files.createDirectory(directory.resolve("seed" + seed));
-      try (RaceTrial trial = new RaceTrial(place, seed, Boolean.getBoolean("former"))) {
+      try (RaceTrial trial = new RaceTrial(place, seed)) {
         for (int i = 0; i < RACES; i++) {
           races++;
           trial.race();

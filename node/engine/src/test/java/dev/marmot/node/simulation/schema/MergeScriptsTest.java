@@ -71,7 +71,6 @@ final class MergeScriptsTest {
   private final Set<Integer> lagging = new HashSet<>();
   private @Nullable Donation donation;
   private boolean losesMirror;
-  private boolean formatFive;
 
   private static Map<String, List<String>> read() {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
@@ -119,7 +118,7 @@ final class MergeScriptsTest {
   }
 
   private void play(List<String> script, Set<MergeRule> leftOut) throws Exception {
-    formatFive = script.contains("format 5") || script.contains("format 3");
+
     try (MergingCluster cluster =
         new MergingCluster(
             directory,
@@ -129,11 +128,7 @@ final class MergeScriptsTest {
                 (script.contains("blocks") ? node.withKeyBlocks() : node)
                     .withWholeTransactions()
                     .withMerging("counter user.n", leftOut)
-                    .sendingAs(
-                        new FormerSender(
-                            () -> lagging.contains(node.id),
-                            () -> formatFive && script.contains("format 3")))
-                    .decidingIf(() -> !formatFive && lagging.isEmpty()))) {
+                    .sendingAs(new FormerSender(() -> lagging.contains(node.id))))) {
 
       for (String line : script) {
         play(cluster, line);
@@ -160,8 +155,8 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks", "format" -> cluster.rest();
-      case "switch" -> formatFive = false;
+      case "rest", "feed", "restored", "blocks" -> cluster.rest();
+
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
       case "pack" -> cluster.orderPacked();

@@ -70,7 +70,7 @@ final class MergeTrial {
     return (keyBlocks ? node.withKeyBlocks() : node)
         .withWholeTransactions()
         .withMerging("counter account.n; counter tag.n; counter child.n; follow tag", Set.of())
-        .sendingAs(new FormerSender(() -> !upgraded[node.id], () -> false));
+        .sendingAs(new FormerSender(() -> !upgraded[node.id]));
   }
 
   /** Closes the cluster at its end. */

@@ -90,8 +90,8 @@ final class MigratingNode implements AutoCloseable {
   private boolean standsStill;
   private boolean powerLosses = true;
   private OriginOptions sending = OPTIONS;
-  private BooleanSupplier decides = () -> true;
-  private FormerSender sender = new FormerSender(() -> false, () -> false);
+  private FormerSender sender = new FormerSender(() -> false);
+
   private ProtocolRules rules = ProtocolRules.ALL;
   private MergePolicy firstPolicy = MergePolicy.OVERWRITE;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
@@ -180,18 +180,6 @@ final class MigratingNode implements AutoCloseable {
     firstPolicy.saveAsFirst(file);
     UnaryOperator<StoreOptions> before = configured;
     configured = options -> before.apply(options).without(leftOut);
-    return this;
-  }
-
-  /** Sends what the logs of an upgraded cluster can still hold. */
-  MigratingNode sendingAs(FormerSender release) {
-    sender = release;
-    return this;
-  }
-
-  /** Sends records of format 5 while this is false. */
-  MigratingNode decidingIf(BooleanSupplier condition) {
-    decides = condition;
     return this;
   }
 
@@ -291,19 +279,17 @@ final class MigratingNode implements AutoCloseable {
             ProtocolRules.ALL);
     Origin origin =
         new Origin(
-            id,
-            sender.around(copy),
-            sender.around(store),
-            decided,
-            chunks,
-            epochs,
-            sending,
-            rules,
-            () -> {});
-    origin.decideIf(() -> decides.getAsBoolean());
+            id, copy, sender.around(store), decided, chunks, epochs, sending, rules, () -> {});
+
     life = new Life(copy, real, interrupted, chunks, mirror, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();
+  }
+
+  /** Sends what the logs of an upgraded cluster can still hold. */
+  MigratingNode sendingAs(FormerSender release) {
+    sender = release;
+    return this;
   }
 
   /** The process is killed; the application and its connection stay. */
@@ -368,12 +354,10 @@ final class MigratingNode implements AutoCloseable {
   void send(long now) {
     guarded(
         () -> {
-          if (decides.getAsBoolean()) {
-            life()
-                .mirror()
-                .dueFence(life().origin().progress().epoch())
-                .ifPresent(life().origin()::propose);
-          }
+          life()
+              .mirror()
+              .dueFence(life().origin().progress().epoch())
+              .ifPresent(life().origin()::propose);
           life().origin().step(now);
           if (life().origin().withholds()) {
             life().applier().fencing().suspect();
@@ -508,7 +492,7 @@ final class MigratingNode implements AutoCloseable {
     }
     List<MigratingNode> up = all.stream().filter(MigratingNode::isUp).toList();
     if (up.stream().allMatch(MigratingNode::hasLostMirror)) {
-      if (decides.getAsBoolean() && 2 * up.size() > all.size()) {
+      if (2 * up.size() > all.size()) {
         mirror().seed(committed());
       }
       return;

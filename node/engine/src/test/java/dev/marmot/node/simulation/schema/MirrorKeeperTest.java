@@ -41,7 +41,6 @@ final class MirrorKeeperTest {
 
   @TempDir Path directory;
   private int round;
-  private boolean decides = true;
 
   private MergingCluster cluster(int rows) throws SQLException {
     String schema =
@@ -58,7 +57,6 @@ final class MirrorKeeperTest {
             node.withKeyBlocks()
                 .withWholeTransactions()
                 .withMerging("counter user.n", Set.of())
-                .decidingIf(() -> decides)
                 .withHistoryBytes(HISTORY_BYTES));
   }
 
@@ -570,26 +568,6 @@ final class MirrorKeeperTest {
       assertThat(cluster.node(3).mirror().lack()).isEmpty();
       assertThat(cluster.node(3).mirror().refusal()).isPresent();
       assertCounts(cluster, 14);
-    }
-  }
-
-  @Test
-  void seedThatTheSwitchOfFormatOvertakes_isProposedAgain() throws Exception {
-    decides = false;
-    try (MergingCluster cluster = clusterWithoutMirrors()) {
-      cluster.nodes.forEach(node -> node.recoverMirror(cluster.nodes));
-      assertThat(why(cluster.node(1))).contains("snapshot");
-      seed(cluster.node(1));
-      Shop.execute(cluster.file(2), "UPDATE user SET n=n+100");
-      cluster.order(2);
-      decides = true;
-      Shop.execute(cluster.file(3), "UPDATE user SET n=n+1000");
-      cluster.order(3);
-      cluster.order(1);
-      cluster.node(1).catchUp();
-
-      assertThat(cluster.node(1).mirror().refusal()).isPresent();
-      assertCounts(cluster, 1114);
     }
   }
 

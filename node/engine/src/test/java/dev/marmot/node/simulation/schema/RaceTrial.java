@@ -34,9 +34,6 @@ final class RaceTrial implements AutoCloseable {
   private final Random random;
   private final MergingCluster cluster;
 
-  /** Whether the records are still those of format 5. */
-  private boolean former;
-
   private long born = 1;
 
   /** The conflict entries of earlier races. A pending write is logged at any free position. */
@@ -67,12 +64,9 @@ final class RaceTrial implements AutoCloseable {
 
   private record Row(String table, String text, long counter, String parent) {}
 
-  /**
-   * @param former whether the first race is one that upgraded nodes meet in a cluster of format 5
-   */
-  RaceTrial(Path place, long seed, boolean former) throws SQLException {
+  RaceTrial(Path place, long seed) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
-    this.former = former;
+
     for (int i = 1 + random.nextInt(3); i > 0; i--) {
       tables.add(RaceTable.generate(random, tables));
     }
@@ -89,7 +83,6 @@ final class RaceTrial implements AutoCloseable {
             node ->
                 (seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withWholeTransactions()
-                    .decidingIf(() -> !this.former)
                     .withMerging(counters + (seed % 8 == 1 ? "; keep *" : ""), Set.of()));
   }
 
@@ -113,10 +106,7 @@ final class RaceTrial implements AutoCloseable {
       for (int left = 8 + random.nextInt(24); left > 0; left--) {
         step(1 + random.nextInt(3));
       }
-      if (former) {
-        cluster.rest();
-        former = false;
-      }
+
       cluster.rest();
       var unused = cluster.converged(tables.stream().map(RaceTable::name).toList());
       judge(before);
@@ -167,17 +157,15 @@ final class RaceTrial implements AutoCloseable {
       steps.add("%1$d sends\n%1$d applies\n%1$d donates\n%2$d installs".formatted(donor, id));
       cluster.order(donor);
       cluster.node(donor).catchUp();
-      if (!former && node.install(cluster.node(donor))) {
+      if (node.install(cluster.node(donor))) {
         expect(orphans(cluster.file(id)).isEmpty(), "an orphan after a snapshot", id);
       }
     } else {
       steps.add(id + " applies");
       long logged = node.store().newestSeq();
       node.catchUp();
-      if (!former) {
-        expect(node.store().newestSeq() == logged, "a write of Marmot's own", id);
-        expect(orphans(cluster.file(id)).isEmpty(), "an orphan in a file", id);
-      }
+      expect(node.store().newestSeq() == logged, "a write of Marmot's own", id);
+      expect(orphans(cluster.file(id)).isEmpty(), "an orphan in a file", id);
     }
   }
 
