@@ -57,9 +57,6 @@ public interface MergeTarget {
   /** Whether an update keeps its row against a concurrent delete. */
   boolean keepsUpdatedRows(String table);
 
-  /** Whether the table's rows may be lost without a trace. */
-  boolean isDisposable(String table);
-
   /** When the origin has found the rows that follow; it tells which values are times of writing. */
   void capturedAt(long millis);
 

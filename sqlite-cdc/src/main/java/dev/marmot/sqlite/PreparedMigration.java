@@ -1,7 +1,5 @@
 package dev.marmot.sqlite;
 
-import java.util.List;
-
 /**
  * A schema change whose slow part is done. The applier owns its transaction: {@link #begin}, the
  * rows, {@link #finish}, commit. Confined to the applier's thread.
@@ -14,10 +12,9 @@ public interface PreparedMigration extends AutoCloseable {
    * Call after the rows are written and before the commit. Decides about concurrent rows that the
    * new schema refuses, and checks the result.
    *
-   * @return the concurrent rows that the transaction removes
    * @throws ChecksumMismatchException if a table differs from the author's
    */
-  List<Conflict> finish();
+  void finish();
 
   /** Removes the replaced tables, or after a failure the prepared ones. */
   @Override

@@ -2,7 +2,6 @@ package dev.marmot.sqlite;
 
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import java.util.List;
-import java.util.function.Consumer;
 
 /** A file that takes snapshots (docs/internals/protocol.md#install). */
 public interface SnapshotTarget {
@@ -15,16 +14,8 @@ public interface SnapshotTarget {
    * Begins to install a snapshot: finds out which rows differ, then takes the write lock and raises
    * the guard. Like {@link ApplyTarget#begin}, it belongs to the applier thread and waits for the
    * application.
-   *
-   * @param removing sees the pending rows that the snapshot's schema refuses, before anything is
-   *     committed; it throws to leave the file as it is
    */
-  InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing);
-
-  /** The same, whatever it removes. */
-  default InstallTransaction install(Snapshot snapshot) {
-    return install(snapshot, rows -> {});
-  }
+  InstallTransaction install(Snapshot snapshot);
 
   /**
    * Copies the unsent commits that a snapshot lacks to the conflict log, and makes them pending no

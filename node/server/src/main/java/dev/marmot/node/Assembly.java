@@ -396,7 +396,6 @@ final class Assembly {
             node.raft()::shortage,
             node.raft()::diskFault,
             node.replicator().hold()::state,
-            node.replicator().breaker()::state,
             node.store().schema()::state));
   }
 

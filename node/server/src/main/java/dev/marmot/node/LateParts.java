@@ -10,7 +10,6 @@ import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerCalls.Standing;
 import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.peer.RemovalCalls;
 import dev.marmot.node.peer.WitnessCalls;
 import dev.marmot.node.replica.Replica;
 import dev.marmot.node.replication.Replicator;
@@ -50,7 +49,6 @@ record LateParts(
             PeerCalls.handlers(
                 identity, replica, () -> standing(replicator), this::introduced, format));
     handlers.putAll(MembershipCalls.handlers(identity, raft, peers, replica, format));
-    handlers.putAll(RemovalCalls.handlers(replicator.breaker()));
     handlers.putAll(WitnessCalls.ofServer(raft, replica));
     return handlers;
   }

@@ -35,8 +35,6 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));
-
-    replicator.breaker().limit(config.replication().maxRemovedRows());
     if (config.replication().schema() == SchemaMode.HOLD) {
       replicator.hold(SchemaHold.of(prepared.store().schema()));
     }

@@ -38,7 +38,6 @@ final class ConcurrentRows {
   private final WriteSide side;
   private final MigrationState migration;
   private final OrderedSchema change;
-  private final List<Conflict> removed = new ArrayList<>();
 
   /**
    * @param authors the row that the migration or the snapshot has under a pending key
@@ -369,13 +368,6 @@ final class ConcurrentRows {
   }
 
   private void lost(RowImage row) {
-    Conflict conflict = dropped(row);
-    tx.conflict(conflict);
-    removed.add(conflict);
-  }
-
-  /** The rows that went to the conflict log so far. */
-  List<Conflict> removed() {
-    return List.copyOf(removed);
+    tx.conflict(dropped(row));
   }
 }

@@ -194,11 +194,6 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public boolean isDisposable(String table) {
-    return state.policy().isDisposable(table);
-  }
-
-  @Override
   public void capturedAt(long millis) {
     capturedMillis = millis;
   }

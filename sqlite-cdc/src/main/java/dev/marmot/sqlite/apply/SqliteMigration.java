@@ -1,8 +1,6 @@
 package dev.marmot.sqlite.apply;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.apply.AppliedSchema;
@@ -10,7 +8,6 @@ import dev.marmot.sqlite.ddl.apply.SchemaTransaction;
 import dev.marmot.sqlite.search.IndexFollower;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -77,8 +74,7 @@ public final class SqliteMigration implements PreparedMigration {
   }
 
   @Override
-  @CanIgnoreReturnValue
-  public List<Conflict> finish() {
+  public void finish() {
     Optional<ConcurrentRows> concurrent = concurrentRows();
     SqliteTransaction transaction = begun().transaction();
     concurrent.ifPresent(
@@ -94,7 +90,6 @@ public final class SqliteMigration implements PreparedMigration {
         () ->
             new IndexFollower(side.connection(), begun().applied().after().schema())
                 .follow(schema.source().changes()));
-    return concurrent.map(ConcurrentRows::removed).orElse(List.of());
   }
 
   /** Not if rows of the table are pending, or are kept elsewhere for reasons of this node alone. */
@@ -131,19 +126,13 @@ public final class SqliteMigration implements PreparedMigration {
     }
   }
 
-  /**
-   * Gives the file the schema of a snapshot whose rows are installed next.
-   *
-   * @param removing sees this node's rows that the schema refuses; throws to prevent the commit
-   */
-  public void runBefore(Connection snapshot, Consumer<List<Conflict>> removing)
-      throws SQLException {
+  /** Gives the file the schema of a snapshot whose rows are installed next. */
+  public void runBefore(Connection snapshot) throws SQLException {
     try (ApplyTransaction transaction = begin();
         DonorRows donor = new DonorRows(snapshot, side.options(), transaction)) {
       Optional<ConcurrentRows> rows = concurrentRows();
       if (rows.isPresent()) {
         rows.get().restoreLocal(donor::find);
-        removing.accept(rows.get().removed());
       }
       transaction.commit();
     }

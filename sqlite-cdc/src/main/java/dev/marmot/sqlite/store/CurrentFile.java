@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteTransaction;
@@ -18,7 +17,6 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -208,7 +206,7 @@ final class CurrentFile implements AutoCloseable {
     }
   }
 
-  InstallTransaction install(SqliteSnapshot from, Consumer<List<Conflict>> removing) {
+  InstallTransaction install(SqliteSnapshot from) {
     if (!Placeholder.isBlank(from)) {
       move();
     }
@@ -218,7 +216,7 @@ final class CurrentFile implements AutoCloseable {
                 .watch()
                 .use(
                     "install the snapshot",
-                    () -> sides().install(from, get().staging(), options, this::begin, removing)));
+                    () -> sides().install(from, get().staging(), options, this::begin)));
   }
 
   LaterWrites watchWrites() {

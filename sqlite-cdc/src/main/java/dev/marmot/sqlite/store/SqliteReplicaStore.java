@@ -3,7 +3,6 @@ package dev.marmot.sqlite.store;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.InstallTransaction;
@@ -49,7 +48,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -156,8 +154,8 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing) {
-    return file.install(SqliteSnapshot.of(snapshot), removing);
+  public InstallTransaction install(Snapshot snapshot) {
+    return file.install(SqliteSnapshot.of(snapshot));
   }
 
   @Override

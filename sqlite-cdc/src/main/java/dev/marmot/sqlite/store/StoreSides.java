@@ -2,7 +2,6 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.SqliteMigration;
@@ -52,7 +51,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -231,15 +229,14 @@ record StoreSides(
       SqliteSnapshot from,
       Staging staging,
       StoreOptions options,
-      Supplier<SqliteTransaction> transactions,
-      Consumer<List<Conflict>> removing)
+      Supplier<SqliteTransaction> transactions)
       throws SQLException, IOException {
     while (true) {
       if (schema.isPresent()) {
         try (Connection donor = from.connect();
             SqliteMigration migration =
                 prepare(SchemaTarget.of(donor, from.state().position()), transactions)) {
-          migration.runBefore(donor, removing);
+          migration.runBefore(donor);
         }
       }
       Optional<KnownFile> file = schema.map(both -> both.capture().known());

@@ -140,12 +140,6 @@ final class HelpExamples {
       marmot held --table orders
       # Retry after you have fixed the cause.
       marmot retry
-      # See which rows a stopped node would remove.
-      marmot removals
-      # Accept the removals listed at position 1042.
-      marmot removals accept 1042
-      # Continue after you have corrected the rows.
-      marmot removals retry
       # Show the last five schema changes.
       marmot schema --limit 5
       # Apply waiting schema changes on the local node.

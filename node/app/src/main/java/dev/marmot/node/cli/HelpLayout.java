@@ -22,8 +22,7 @@ final class HelpLayout {
           TaskGroup.of("Monitor", "status top events log-level work support-bundle"),
           TaskGroup.of("Wait for replication", "barrier position wait"),
           TaskGroup.of(
-              "Check and repair data",
-              "verify conflicts policy held retry removals schema migrate"),
+              "Check and repair data", "verify conflicts policy held retry schema migrate"),
           TaskGroup.of(
               "Manage the cluster",
               "app primary writers shards move drain rebalance remove voting"),

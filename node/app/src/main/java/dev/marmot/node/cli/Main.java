@@ -171,7 +171,6 @@ public final class Main implements Runnable {
     all.put("held", () -> new HeldCommand(environment));
     all.put("policy", () -> PolicyCommand.line(environment));
     all.put("retry", () -> new RetryCommand(environment));
-    all.put("removals", () -> RemovalsCommand.line(environment));
     all.put("schema", () -> SchemaCommand.line(environment));
     all.put("migrate", () -> MigrateCommand.line(environment));
     all.put("shards", () -> new ShardsCommand(environment));

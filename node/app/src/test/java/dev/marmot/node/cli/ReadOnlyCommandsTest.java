@@ -71,7 +71,6 @@ class ReadOnlyCommandsTest {
           "conflicts --archived",
           "policy",
           "held",
-          "removals",
           "schema",
           "shards",
           "primary",
@@ -96,7 +95,7 @@ class ReadOnlyCommandsTest {
   /** These exist to change or create something, and have no dry run. */
   private static final Set<String> CHANGE =
       Set.of(
-          ("run,retry,removals accept,removals retry,schema apply,move,drain,rebalance,join,remove,"
+          ("run,retry,schema apply,move,drain,rebalance,join,remove,"
                   + "snapshot save,snapshot restore,feed add,feed remove,feed replay,certs init,"
                   + "certs node,certs client,certs renew,user add,user remove,log-level,sql,"
                   + "policy add,policy remove,init,token create,token revoke,"

@@ -5,7 +5,6 @@ import dev.marmot.node.replication.apply.OwnWrites;
 import dev.marmot.node.replication.apply.Rhythm;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.proto.v1.Fence;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -22,7 +21,6 @@ final class ApplierEvents implements Applier.Observer {
 
   private final Rhythm rhythm;
   private final Watchers watchers;
-  private final CircuitBreaker breaker;
   private final Runnable decided;
   private final Supplier<OwnWrites> ownWrites;
   private final OverdueDeferral overdue = new OverdueDeferral(System::nanoTime);
@@ -31,15 +29,9 @@ final class ApplierEvents implements Applier.Observer {
   /**
    * @param decided tells that the node may stand at a later position
    */
-  ApplierEvents(
-      Rhythm rhythm,
-      Watchers watchers,
-      CircuitBreaker breaker,
-      Runnable decided,
-      Supplier<OwnWrites> ownWrites) {
+  ApplierEvents(Rhythm rhythm, Watchers watchers, Runnable decided, Supplier<OwnWrites> ownWrites) {
     this.rhythm = rhythm;
     this.watchers = watchers;
-    this.breaker = breaker;
     this.decided = decided;
     this.ownWrites = ownWrites;
   }
@@ -65,11 +57,6 @@ final class ApplierEvents implements Applier.Observer {
   public boolean mayFollow(List<OrderedSchema> changes) {
     ownWrites.get().migrating();
     return !watchers.hold().stops(changes);
-  }
-
-  @Override
-  public void removing(List<Conflict> rows) {
-    breaker.check(rows);
   }
 
   @Override

@@ -94,8 +94,7 @@ final class Replication implements AutoCloseable {
     this.rhythm =
         new Rhythm(outlook::otherCommits, outlook::openTransactions, parts.applying().patience());
     this.cache = new CacheRelease(outlook::releaseMemory);
-    this.events =
-        new ApplierEvents(rhythm, watchers, parts.breaker(), this::decided, this::ownWrites);
+    this.events = new ApplierEvents(rhythm, watchers, this::decided, this::ownWrites);
     this.applier =
         new Applier(
             parts.self(),
@@ -146,9 +145,7 @@ final class Replication implements AutoCloseable {
   }
 
   private boolean standsStill() {
-    return watchers.hold().standsStill()
-        || parts.breaker().waiting().isPresent()
-        || watchers.mirror().lack().isPresent();
+    return watchers.hold().standsStill() || watchers.mirror().lack().isPresent();
   }
 
   void start() {
@@ -195,7 +192,7 @@ final class Replication implements AutoCloseable {
   }
 
   private boolean isRequested() {
-    return (!installs.isEmpty() && !parts.breaker().isTripped()) || !tasks.isEmpty();
+    return !installs.isEmpty() || !tasks.isEmpty();
   }
 
   /** Applies one transaction. */
@@ -211,13 +208,13 @@ final class Replication implements AutoCloseable {
     lessons.next(applier::learn);
     tasks.next(Runnable::run);
     long rowsBefore = applier.rows();
-    boolean rests = watchers.hold().rests() || parts.breaker().isTripped();
+    boolean rests = watchers.hold().rests();
     if (rests || watchers.mirror().lack().isPresent()) {
       originLoop.wake(); // it reads on by itself
     }
 
     BooleanSupplier guarded = () -> guard.told(() -> ownWrites.step(this::step));
-    if (rests || !parts.doubt().apply(() -> parts.breaker().run(guarded))) {
+    if (rests || !parts.doubt().apply(guarded)) {
       noteTerm();
       if (keysUsed.getAndSet(false)) {
         ownWrites.reserveKeys(rhythm::awaitPause);
@@ -319,9 +316,7 @@ final class Replication implements AutoCloseable {
 
   private boolean installNext() {
     try {
-      return parts
-          .breaker()
-          .run(() -> installs.next(snapshot -> !watchers.hold().stops(snapshot), this::take));
+      return installs.next(snapshot -> !watchers.hold().stops(snapshot), this::take);
     } catch (RuntimeException e) {
       log.atDebug().setCause(e).log("not installed"); // who asked is told, and says more
       return true;

@@ -21,5 +21,4 @@ record ReplicationParts(
     ChunkIndex chunks,
     Skips skips,
     RowsInDoubt doubt,
-    CircuitBreaker breaker,
     StateWaiters waiters) {}

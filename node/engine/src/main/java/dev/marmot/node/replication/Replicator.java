@@ -76,7 +76,6 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
             chunks,
             new Skips(store, position -> mirror().allowsSkip(position), ProtocolRules.ALL),
             new RowsInDoubt(chunks, () -> onBehind.run()),
-            new CircuitBreaker(() -> state().position(), () -> wake(Replication::wakeApplier)),
             new StateWaiters(this::state));
   }
 
@@ -157,10 +156,6 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   /** What waits for an operator. */
   public SchemaHold hold() {
     return hold;
-  }
-
-  public CircuitBreaker breaker() {
-    return parts.breaker();
   }
 
   /** The schema changes that wait with it, oldest first. */

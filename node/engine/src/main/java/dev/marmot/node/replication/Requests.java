@@ -1,6 +1,5 @@
 package dev.marmot.node.replication;
 
-import dev.marmot.node.replication.apply.TooManyRemovalsException;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -52,8 +51,6 @@ final class Requests<T> {
         return false;
       }
       next.done().complete(step.test(next.what()));
-    } catch (TooManyRemovalsException e) {
-      throw e; // the request stays until the operator has chosen
     } catch (RuntimeException e) {
       next.done().completeExceptionally(e);
       throw e;

@@ -4,7 +4,6 @@ import dev.marmot.node.simulation.MemoryFile.Change;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.Outlook;
@@ -21,7 +20,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -106,7 +104,7 @@ final class MemoryReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing) {
+  public InstallTransaction install(Snapshot snapshot) {
     hazard.pass();
     writing = true;
     return new MemoryInstallTransaction(

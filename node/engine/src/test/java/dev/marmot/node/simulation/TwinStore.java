@@ -3,7 +3,6 @@ package dev.marmot.node.simulation;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -119,7 +117,7 @@ final class TwinStore implements ReplicaStore {
   }
 
   @Override
-  public InstallTransaction install(Snapshot snapshot, Consumer<List<Conflict>> removing) {
+  public InstallTransaction install(Snapshot snapshot) {
     throw new UnsupportedOperationException("cannot install: not built yet");
   }
 

@@ -201,7 +201,6 @@ public record NodeConfig(
    * @param keepBoth whether both of two rows stay that were inserted under one INTEGER PRIMARY KEY
    * @param schema what becomes of schema changes; off on all nodes or on none
    * @param schemaMaxHold how long a schema change of another node may hold the write lock
-   * @param maxRemovedRows rows that Marmot itself may remove in one step; 0: any number
    * @param excluded tables that do not replicate; the same on all nodes
    * @param verifyEvery how often the files of all nodes are compared; zero: never by itself
    * @param extensions SQLite extensions that every connection loads
@@ -219,7 +218,6 @@ public record NodeConfig(
       boolean keepBoth,
       SchemaMode schema,
       Duration schemaMaxHold,
-      int maxRemovedRows,
       TablePatterns excluded,
       Duration verifyEvery,
       List<Path> extensions,

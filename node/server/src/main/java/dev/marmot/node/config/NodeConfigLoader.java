@@ -42,7 +42,6 @@ public final class NodeConfigLoader {
 
   public static final int DEFAULT_MAX_CHANGE_SET_ROWS = 20_000;
   public static final int DEFAULT_MAX_APPLY_MILLIS = 100;
-  public static final int DEFAULT_MAX_REMOVED_ROWS = 100;
   public static final int DEFAULT_APPLY_WAIT_MILLIS = 50;
 
   public static final Duration DEFAULT_VERIFY_EVERY = Duration.ofHours(24);
@@ -262,7 +261,6 @@ public final class NodeConfigLoader {
         values.word("inserted-twice", "keep-last", "keep-both").equals(Optional.of("keep-both")),
         values.read("replicate-schema", NodeConfigLoader::schemaMode).orElse(SchemaMode.ON),
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),
-        values.number("max-removed-rows", DEFAULT_MAX_REMOVED_ROWS, 0, 1_000_000_000),
         values
             .read("exclude", text -> TablePatterns.of(Lists.parse(text)))
             .orElse(TablePatterns.NONE),

@@ -5,7 +5,6 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_CLUSTER;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_INLINE_LIMIT;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_APPLY_MILLIS;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_CHANGE_SET_ROWS;
-import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_REMOVED_ROWS;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_MAX_ROW_BYTES;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_PANE;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SCHEMA_MAX_HOLD;
@@ -326,14 +325,7 @@ public final class NodeOptions {
         "Maximum write lock time for a remote schema change, at least 10ms; default "
             + DEFAULT_SCHEMA_MAX_HOLD.toSeconds()
             + "s. Larger tables are converted in steps.");
-    value(
-        spec,
-        "max-removed-rows",
-        "N",
-        "Circuit breaker: stop applying if a change set would remove more than N rows"
-            + " that violate a constraint; default "
-            + DEFAULT_MAX_REMOVED_ROWS
-            + ", 0 disables. See marmot removals.");
+
     value(
         spec,
         "verify-every",

@@ -40,8 +40,6 @@ final class Permissions {
           "Held",
           "Sinks",
           "Retry",
-          "Removals",
-          "RetryRemovals",
           "ApplySchema",
           "Move",
           "MovePrimary",

@@ -200,7 +200,7 @@ public final class DatabaseReplica implements WritableReplica {
     if (replicator.fencing().filter(Fencing::isSuspected).isPresent()) {
       return Optional.of("it has commits to roll back");
     }
-    return replicator.hold().state().or(replicator.breaker()::state).or(replicator::error);
+    return replicator.hold().state().or(replicator::error);
   }
 
   @Override

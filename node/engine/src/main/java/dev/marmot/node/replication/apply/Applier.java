@@ -159,7 +159,7 @@ public final class Applier {
     }
     observer.writing();
     if (changes.isEmpty()) {
-      writeRows(plan.entries());
+      write(plan.entries(), window(), null);
     } else {
       migrate(changes, plan);
     }
@@ -218,20 +218,6 @@ public final class Applier {
       return fire.fence().hasSeed();
     }
     return action.rows() > 0 || (action.written().isPresent() && action.standsAlone());
-  }
-
-  /** Where the observer stops an entry, those before it are applied, and it comes first next. */
-  private void writeRows(List<Plan.Entry> entries) {
-    try {
-      write(entries, window(), null);
-    } catch (TooManyRemovalsException e) {
-      List<Plan.Entry> before =
-          entries.stream().takeWhile(entry -> entry.index() < e.position()).toList();
-      if (before.isEmpty() || before.size() == entries.size()) {
-        throw e;
-      }
-      writeRows(before);
-    }
   }
 
   /** Schema and rows are one transaction. An origin gives such a change set an entry of its own. */
@@ -341,13 +327,6 @@ public final class Applier {
       return true;
     }
 
-    /**
-     * One change set or snapshot is about to remove these rows, which no application deleted.
-     *
-     * @throws TooManyRemovalsException to roll the transaction back
-     */
-    default void removing(List<Conflict> rows) {}
-
     /** A change set is applied; what is told of its rows is where they belong. */
     default void applied(Placed placed) {}
 
@@ -394,7 +373,7 @@ public final class Applier {
     migrations.installed(theirs.position());
     window = null; // whatever comes of it, what is stored counts
 
-    try (InstallTransaction tx = file.install(snapshot, observer::removing)) {
+    try (InstallTransaction tx = file.install(snapshot)) {
       new InstallRules(tx, writers, self, rules).install(mine, theirs, anew);
       tx.commit();
     } finally {
@@ -463,7 +442,9 @@ public final class Applier {
           later.addPendingWrites(batch, tx, observer);
         }
       }
-      batch.askAboutRemovals(observer, migration == null ? List.of() : migration.finish());
+      if (migration != null) {
+        migration.finish();
+      }
       tx.commit();
       freedNanos = tx.freedNanos();
       heldNanos += freedNanos - tx.lockedNanos();

@@ -6,7 +6,6 @@ import dev.marmot.node.replication.apply.RowidRules.Placed;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.ArrayList;
@@ -34,7 +33,6 @@ final class Batch {
   private final long windowStart;
   private final List<Consumer<Observer>> news = new ArrayList<>();
   private final Map<Integer, LastApplied> last = new HashMap<>();
-  private final List<List<Conflict>> removals = new ArrayList<>();
   private boolean forgetsRows;
   private long ownSeq;
   private int changeSets;
@@ -91,7 +89,6 @@ final class Batch {
       } else if (action instanceof Action.Apply apply) {
         Placed placed = rowRules.apply(apply.changes(), entry.index(), slot++);
         note(apply.changes());
-        removals.add(rowRules.removed());
         Placed told =
             forgetsRows ? new Placed(placed.changes().with(List.of()), List.of()) : placed;
         news.add(observer -> observer.applied(told));
@@ -149,20 +146,6 @@ final class Batch {
       tx.windowStart(writers.start());
     }
     rowRules.finish();
-  }
-
-  /**
-   * Shows the observer what each change set removes, before the commit.
-   *
-   * @param refused by a migration, whose change set is the last one
-   */
-  void askAboutRemovals(Observer observer, List<Conflict> refused) {
-    List<Conflict> ofLast = new ArrayList<>(refused);
-    if (!removals.isEmpty()) {
-      ofLast.addAll(removals.remove(removals.size() - 1));
-    }
-    removals.forEach(observer::removing);
-    observer.removing(ofLast);
   }
 
   /** Tells what was done, after the commit. */

@@ -47,7 +47,6 @@ final class Collisions {
   private final boolean own;
   private final long position;
   private final int self;
-  private final List<Conflict> removed = new ArrayList<>();
   private final List<Conflict> entries = new ArrayList<>();
   private boolean displaced;
   private @Nullable Map<Long, RowImage> claims;
@@ -105,16 +104,16 @@ final class Collisions {
     boolean blocked = false;
     for (ReplicaRow collider : colliders) {
       if (collider.pending().isEmpty()) {
-        displace(collider, row.image());
+        displace(collider);
       } else if (own || !(collider.setAside() || rollsBack(collider))) {
         blocked = true;
       }
     }
     if (rules.keep(Rule.PARKED_IS_DISPLACED) && claims) {
-      row.parkedColliders().forEach(parked -> displaceParked(parked, row.image()));
+      row.parkedColliders().forEach(this::displaceParked);
     }
     if (rules.keep(Rule.HIDDEN_IS_DISPLACED) && !outdated && claims) {
-      row.hiddenColliders().forEach(hidden -> displaceHidden(hidden, row.image()));
+      row.hiddenColliders().forEach(this::displaceHidden);
     }
     return blocked ? Outcome.BLOCKED : Outcome.FREE;
   }
@@ -147,7 +146,7 @@ final class Collisions {
             .flatMap(other -> claim(other).stream())
             .findFirst();
     if (claim.isPresent()) {
-      displaced(row.image(), claim.get());
+      displaced(row.image());
 
       row.delete();
     }
@@ -166,15 +165,14 @@ final class Collisions {
 
   /** Logs an image whose outcome is {@link Outcome#REJECTED}, and keeps the row that was there. */
   void reject(ReplicaRow row) {
-    remove(
-        new Conflict(row.image().plain(), changes.origin(), 0, position, Reason.DISPLACED), false);
+    remove(new Conflict(row.image().plain(), changes.origin(), 0, position, Reason.DISPLACED));
     row.reject();
   }
 
-  private void displace(ReplicaRow collider, RowImage winner) {
+  private void displace(ReplicaRow collider) {
     boolean waits = !own && isAboutToChange(collider.image());
     if (!waits) {
-      displaced(collider.image(), winner);
+      displaced(collider.image());
     }
     collider.delete();
     if (waits) {
@@ -183,16 +181,16 @@ final class Collisions {
     displaced = true;
   }
 
-  private void displaceParked(Parked parked, RowImage winner) {
-    displaced(parked.image(), winner);
+  private void displaceParked(Parked parked) {
+    displaced(parked.image());
 
     tx.unpark(parked);
     tx.row(parked.image()).displaced();
   }
 
-  private void displaceHidden(RowImage hidden, RowImage winner) {
+  private void displaceHidden(RowImage hidden) {
     if (!isAboutToChange(hidden)) {
-      displaced(hidden, winner);
+      displaced(hidden);
     }
     ReplicaRow row = tx.row(hidden.keyOnly());
     row.hide();
@@ -207,22 +205,14 @@ final class Collisions {
         && (!window.isUnseen(changes, row, rules) || window.forgotten(changes, row).isPresent());
   }
 
-  private void displaced(RowImage image, RowImage winner) {
-    remove(conflict(image), isNew(image, winner));
-  }
-
-  /** Only tables that merge record inserts. In others, what yields to a new row counts as new. */
-  private boolean isNew(RowImage loser, RowImage winner) {
-    WriterEntry writer = window.lastWriter(loser.keyHash());
-    return (writer == null || writer.sort() == WriterEntry.Sort.OTHER)
-        ? winner.inserted()
-        : window.insertedAt(loser.keyHash(), -1, 0, 0) == writer.position();
+  private void displaced(RowImage image) {
+    remove(conflict(image));
   }
 
   /** Logs a row that goes with the row that it references. */
-  void orphaned(RowImage image, int writer, boolean isNew) {
+  void orphaned(RowImage image, int writer) {
 
-    remove(orphan(image, writer), isNew);
+    remove(orphan(image, writer));
   }
 
   /** Logs a row that stays, although another row has taken its parent's key. */
@@ -236,18 +226,9 @@ final class Collisions {
     return new Conflict(image.plain(), writer, changes.origin(), position, Reason.ORPHANED);
   }
 
-  private void remove(Conflict conflict, boolean isNew) {
+  private void remove(Conflict conflict) {
     tx.conflict(conflict);
     entries.add(conflict);
-    String table = conflict.losing().table();
-    if (!isNew && tx.merging().filter(it -> it.isDisposable(table)).isEmpty()) {
-      removed.add(conflict);
-    }
-  }
-
-  /** What the circuit breaker counts: rows that a new constraint rejects, and old rows. */
-  List<Conflict> removed() {
-    return removed;
   }
 
   /** The window knows the writer of the losing row on every node. */

@@ -84,7 +84,6 @@ record LargeApply(
         }
       } else {
         placed = rowRules.apply(part, position, slot);
-        observer.removing(rowRules.removed());
       }
       applied.accept(part);
       observer.appliedPart(placed, slot + 1, action.parts().size());

@@ -74,10 +74,10 @@ final class Orphans {
       Optional<MergeTarget> target = merging.filter(it -> it.merges(child.image().table()));
       if (target.isEmpty()) {
         found.addAll(child.dependents());
-        remove(child, false);
+        remove(child);
       } else if (isNew(child, row, target.get())) {
         found.addAll(child.dependents());
-        remove(child, true);
+        remove(child);
       } else {
         target.get().notUndone(collisions.keptOrphan(child.image(), loser(child)));
       }
@@ -111,9 +111,9 @@ final class Orphans {
         || (child.pending().isPresent() && target.inserts(child, false));
   }
 
-  private void remove(ReplicaRow child, boolean isNew) {
+  private void remove(ReplicaRow child) {
     boolean pending = child.pending().isPresent();
-    collisions.orphaned(child.image(), loser(child), isNew);
+    collisions.orphaned(child.image(), loser(child));
     child.delete();
     if (pending) {
       // Only the first keeps the key pending if its insert is ordered in this same transaction.

@@ -7,7 +7,6 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
@@ -33,7 +32,6 @@ public final class RowRules {
   /** Newest row of this file's change log that the change sets of this transaction cover. */
   private long covered;
 
-  private List<Conflict> removed = List.of();
   private boolean remembersWriters = true;
 
   /** Rows since the last {@link #finish}. */
@@ -185,7 +183,6 @@ public final class RowRules {
       tx.merging().ifPresent(it -> new Follower(tx, window, self).uncoverSettled(position));
     }
     tx.forEachWaiting(changes.origin(), kept::retry);
-    removed = whole.removed();
     applied += changes.rows().size();
     return new Placed(
         changes.with(decided.ordered(whole.ordered())), placed.moved(), placed.evicted());
@@ -207,11 +204,6 @@ public final class RowRules {
     decided.correct();
     decided.writers(slot).forEach(this::addWriter);
     decided.follow(self);
-  }
-
-  /** The rows of the last change set that the circuit breaker counts. */
-  List<Conflict> removed() {
-    return removed;
   }
 
   /** After the last record of a transaction: deferred rows whose obstacle is gone are stored. */

@@ -160,9 +160,4 @@ final class WholeRows {
   List<RowImage> ordered() {
     return ordered;
   }
-
-  /** See {@link Collisions#removed}. */
-  List<Conflict> removed() {
-    return collisions.removed();
-  }
 }

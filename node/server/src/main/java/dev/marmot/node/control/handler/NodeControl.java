@@ -106,7 +106,6 @@ public final class NodeControl implements ServerControl {
   /** The calls about rows that have lost or wait, and about the policy that decides that. */
   private CallHandlers addRowCalls(CallHandlers all) {
     ConflictsHandler conflicts = new ConflictsHandler(node);
-    RemovalsHandler removals = new RemovalsHandler(node);
     PolicyHandler policy = new PolicyHandler(node);
     return all.atOnce(ControlGrpc.getRestoreConflictMethod(), conflicts::restore)
         .atOnce(ControlGrpc.getDismissConflictsMethod(), conflicts::dismiss)
@@ -114,10 +113,7 @@ public final class NodeControl implements ServerControl {
         .atOnce(ControlGrpc.getPolicyMethod(), policy::show)
         .on(ControlGrpc.getChangePolicyMethod(), policy::change)
         .atOnce(ControlGrpc.getHeldMethod(), held::page)
-        .on(ControlGrpc.getRetryMethod(), held::retry)
-        .atOnce(ControlGrpc.getRemovalsMethod(), removals::page)
-        .on(ControlGrpc.getAcceptRemovalsMethod(), removals::accept)
-        .on(ControlGrpc.getRetryRemovalsMethod(), removals::retry);
+        .on(ControlGrpc.getRetryMethod(), held::retry);
   }
 
   @Override
