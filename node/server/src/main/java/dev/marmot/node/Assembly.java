@@ -33,7 +33,6 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.reset.Preview;
 import dev.marmot.node.reset.Reset;
-import dev.marmot.node.reset.ReturningRows;
 import dev.marmot.node.restore.DatabaseRestore;
 import dev.marmot.node.runtime.LongWork;
 import dev.marmot.node.snapshot.DatabaseBackups;
@@ -237,18 +236,13 @@ final class Assembly {
     Prepared prepared = opened.prepared();
     FirstStart first = opened.first();
     Recovery recovery = recovery(node, directory);
-    ReturningRows returning =
-        parts.add(new ReturningRows(self, config.database(), directory, replicator, store));
+
     ConflictExchange conflicts =
         parts.add(new ConflictExchange(raft, self, store, replicator, fetcher));
     List<Supplier<Optional<String>>> obstacles = obstacles(node);
     obstacles.addAll(
         List.of(
-            opened.feed().mirror()::state,
-            recovery::state,
-            first::state,
-            opened.rows()::state,
-            returning::state));
+            opened.feed().mirror()::state, recovery::state, first::state, opened.rows()::state));
     Optional<Admission> admission = admission(raft, prepared);
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
@@ -273,7 +267,6 @@ final class Assembly {
     List<Runnable> later =
         List.of(
             () -> recovery.start(opened.feed().mirror()::snapshot),
-            returning::start,
             verify::start,
             conflicts::start,
             leftOut::start);
@@ -440,14 +433,7 @@ final class Assembly {
             node.store().options(),
             recovery::fetch);
     return parts.add(
-        new Reset(
-            self.toString(),
-            config.database(),
-            directory,
-            node.store(),
-            node.raft(),
-            preview,
-            failed));
+        new Reset(self.toString(), directory, node.store(), node.raft(), preview, failed));
   }
 
   private SnapshotSaver saver(Replicator replicator) {

@@ -1,16 +1,13 @@
 package dev.marmot.sqlite.backup;
 
-import dev.marmot.sqlite.FileFaults;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.backup.DeclaredObjects.Declared;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.Extensions;
-import dev.marmot.sqlite.db.PageCopy;
-import dev.marmot.sqlite.db.PrivateFiles;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
-import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.ddl.model.TableText;
 import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Autoincrement;
@@ -20,8 +17,6 @@ import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -57,23 +52,6 @@ public final class SchemaRestore {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("compare the schema with " + backup.path(), e);
     }
-  }
-
-  /**
-   * Changes the schema, and returns what it did.
-   *
-   * @param former gets a copy of the file as it was, unless the schemas are equal: dropped and
-   *     replaced tables do not go to the conflict log
-   */
-  public static RestorePlan run(
-      Path database, SqliteSnapshot backup, TablePatterns excluded, Path former) {
-    return run(database, backup, excluded, Set.of(), () -> keep(database, former));
-  }
-
-  /** Also replaces the tables whose rows differ, so that no reader sees a part of the backup. */
-  public static void runWithRows(
-      Path database, SqliteSnapshot backup, TablePatterns excluded, Set<String> differing) {
-    var unused = run(database, backup, excluded, differing, () -> {});
   }
 
   /** Counts the AUTOINCREMENT keys as used that the backup has used. */
@@ -115,12 +93,14 @@ public final class SchemaRestore {
     }
   }
 
-  private static RestorePlan run(
-      Path database,
-      SqliteSnapshot backup,
-      TablePatterns excluded,
-      Set<String> replaced,
-      Runnable beforeCommit) {
+  /**
+   * Changes the schema, and returns what it did.
+   *
+   * @param replaced the tables whose rows differ, so that no reader sees a part of the backup
+   */
+  @CanIgnoreReturnValue
+  public static RestorePlan run(
+      Path database, SqliteSnapshot backup, TablePatterns excluded, Set<String> replaced) {
     String what = "restore the schema of " + backup.path();
     try (Connection live = new DatabaseFile(database, LOCK_WAIT).connect();
         Connection from = backup.connect()) {
@@ -138,23 +118,11 @@ public final class SchemaRestore {
               new SchemaRestore(live, new SchemaReader(excluded).read(from)).migrate(plan);
               raise(live, used);
               raise(live, sequences(from));
-              beforeCommit.run(); // another connection still sees the former state
             }
             return plan;
           });
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot(what, e);
-    }
-  }
-
-  private static void keep(Path database, Path former) {
-    try {
-      Files.deleteIfExists(former); // of an attempt that did not commit
-      PageCopy.copy(database, PrivateFiles.create(former));
-      WalSync.force(former);
-    } catch (IOException e) {
-      throw new SqliteReplicationException(
-          "cannot keep a copy of " + database + ": " + FileFaults.advice(e), e);
     }
   }
 

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,19 +68,16 @@ final class SchemaRestoreTest extends WithReplicas {
     Map<String, Long> dryRows = dry.rows(a.store.restore(backup, true));
     assertThat(contents(a.application)).isEqualTo(before);
 
-    Path former = directory.resolve("former.db");
-    RestorePlan done = SchemaRestore.run(a.file, backup, TablePatterns.NONE, former);
+    RestorePlan done = SchemaRestore.run(a.file, backup, TablePatterns.NONE, Set.of());
     Map<String, Long> rows = done.rows(a.store.restore(backup, false));
 
     assertThat(done.changes()).isNotEmpty().isEqualTo(dry.changes());
     assertThat(rows).isEqualTo(dryRows);
-    try (Connection plain = DriverManager.getConnection("jdbc:sqlite::memory:");
-        Connection kept = DriverManager.getConnection("jdbc:sqlite:" + former)) {
+    try (Connection plain = DriverManager.getConnection("jdbc:sqlite::memory:")) {
       for (String sql : BACKUP) {
         Statements.execute(plain, sql);
       }
       assertThat(contents(a.application)).isEqualTo(contents(plain));
-      assertThat(contents(kept)).isEqualTo(before);
     }
     assertThat(a.query("SELECT rowid FROM found('tea')")).isEqualTo("1\n2");
     assertThat(a.query("SELECT rowid FROM line")).isEqualTo("2\n3\n4");

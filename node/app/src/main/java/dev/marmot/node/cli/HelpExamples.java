@@ -174,8 +174,8 @@ final class HelpExamples {
       marmot snapshot restore /var/backups/shop app.db --at 2026-11-28T05:00
       # Preview a shorter retention.
       marmot snapshot prune /var/backups/shop --keep 3d/2w/6m --dry-run
-      # Preview the effect of making the file the cluster's content.
-      marmot reset --to-file --dry-run
+      # Count the rows in which the file differs from the cluster.
+      marmot reset --to-cluster --dry-run
       # Discard the file's rows and take the cluster's.
       marmot reset --to-cluster
       # See what a recovery would keep.

@@ -4,7 +4,6 @@ import dev.marmot.node.control.PaneClient;
 import dev.marmot.proto.v1.DifferingRows;
 import dev.marmot.proto.v1.ResetReply;
 import dev.marmot.proto.v1.ResetRequest;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -13,31 +12,20 @@ import picocli.CommandLine.Option;
     description =
         "Repairs one node whose database was replaced while it ran. This includes a"
             + " truncated, overwritten or restored file. The node exits and resets at its next"
-            + " start, keeping a copy of the file.",
+            + " start, keeping a copy of the file. marmot restore can give that copy to all nodes.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 final class ResetCommand extends ReplyCommand {
-  @ArgGroup(multiplicity = "1")
-  private Choice choice = new Choice();
+  @Option(
+      names = "--to-cluster",
+      required = true,
+      description = "Replace the file's rows with the cluster's.")
+  boolean toCluster;
 
   @Option(
       names = "--dry-run",
       description = "Only list schema changes and count the rows that differ from another node.")
   private boolean dryRun;
-
-  /** One of the two. */
-  static final class Choice {
-    @Option(names = "--to-cluster", description = "Replace the file's rows with the cluster's.")
-    private boolean toCluster;
-
-    @Option(
-        names = "--to-file",
-        description =
-            "Replace the schema and rows on all nodes with the file's. Replaced rows go to"
-                + " the conflict log; dropped and replaced tables are kept in a copy beside the"
-                + " file. Keep the application stopped until the node is ready.")
-    private boolean toFile;
-  }
 
   ResetCommand(Environment environment) {
     super(environment);
@@ -45,8 +33,7 @@ final class ResetCommand extends ReplyCommand {
 
   @Override
   ExitCode run() {
-    ResetRequest request =
-        ResetRequest.newBuilder().setToFile(choice.toFile).setDryRun(dryRun).build();
+    ResetRequest request = ResetRequest.newBuilder().setDryRun(dryRun).build();
     if (dryRun) {
       ResetReply found = node().ask(PaneClient.READS_FILES, stub -> stub.reset(request));
       tell(found, text(found).stripTrailing());
@@ -56,10 +43,7 @@ final class ResetCommand extends ReplyCommand {
     tell(
         reply,
         "the node exits now; unless a service manager restarts it, start it again as before: it"
-            + " then "
-            + (choice.toCluster
-                ? "takes the rows of the cluster"
-                : "writes the schema and rows of the file over those of the cluster"));
+            + " then takes the rows of the cluster");
     return ExitCode.OK;
   }
 

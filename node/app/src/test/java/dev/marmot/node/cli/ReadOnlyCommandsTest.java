@@ -89,8 +89,7 @@ class ReadOnlyCommandsTest {
   private static final List<String> REFUSED = List.of("app logs", "aside clear --all");
 
   /** These ask a node whose database was replaced. */
-  private static final List<String> PREVIEW_A_RESET =
-      List.of("reset --to-cluster --dry-run", "reset --to-file --dry-run");
+  private static final List<String> PREVIEW_A_RESET = List.of("reset --to-cluster --dry-run");
 
   /** These exist to change or create something, and have no dry run. */
   private static final Set<String> CHANGE =

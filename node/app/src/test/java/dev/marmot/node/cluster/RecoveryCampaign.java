@@ -249,7 +249,7 @@ class RecoveryCampaign {
     assertThat(Run.marmot(node, "reset", "--to-cluster", "--dry-run"))
         .matches(run -> run.exitCode() == 0)
         .matches(run -> run.text().matches("(?s).*\\bt +41\\b.*\\bu +0\\b.*"));
-    reset(node, "--to-cluster");
+    reset(node);
     cluster.awaitReady();
     cluster.assertEqual();
     assertThat(Tools.sqlite(node.database(), "SELECT v FROM t WHERE id=20080000;"))
@@ -258,8 +258,9 @@ class RecoveryCampaign {
     assertThat(Run.marmot(List.of("cleanup", "--db-path=" + backup)).exitCode()).isZero();
     Tools.run(List.of("mv", backup.toString(), node.database().toString()), "");
     awaitDoubt(node);
-    reset(node, "--to-file");
+    reset(node);
     cluster.awaitReady();
+    restoreKeptCopy(node);
     cluster.assertEqual();
     assertThat(Tools.sqlite(cluster.node(1).database(), "SELECT count(*) FROM t;")).isEqualTo(rows);
     for (NodeProcess one : cluster.nodes()) {
@@ -283,8 +284,21 @@ class RecoveryCampaign {
     assertThat(Run.marmot(node, "status").text()).contains("FILE_IN_DOUBT");
   }
 
-  private static void reset(NodeProcess node, String choice) throws Exception {
-    assertThat(Run.marmot(node, "reset", choice))
+  /** Gives all nodes the content that the file had before its last reset. */
+  static void restoreKeptCopy(NodeProcess node) throws Exception {
+    try (Stream<Path> files = Files.list(node.database().getParent())) {
+      Path copy =
+          files
+              .filter(it -> it.getFileName().toString().matches("app\\.db\\.before-[0-9]+"))
+              .max(Path::compareTo)
+              .orElseThrow();
+      Run restore = Run.marmot(node, "restore", copy.toString(), "--yes");
+      assertThat(restore.exitCode()).as(restore.text()).isZero();
+    }
+  }
+
+  private static void reset(NodeProcess node) throws Exception {
+    assertThat(Run.marmot(node, "reset", "--to-cluster"))
         .matches(run -> run.exitCode() == 0)
         .matches(run -> run.text().contains("start it again as before"));
     assertThat(node.awaitExit(Duration.ofSeconds(30))).isEqualTo(1);

@@ -54,7 +54,7 @@ class RestoresCampaign {
   @TempDir Path directory;
 
   @Test
-  void restores_areNoticed_andAResetBringsTheBackupToAllNodes() throws Exception {
+  void restores_areNoticed_andTheCopyOfAResetCanBeGivenToAllNodes() throws Exception {
     try (Cluster cluster = start()) {
       NodeProcess node = cluster.node(1);
       // The pause is longer than a capture, and shorter than the node waits to note its position.
@@ -65,20 +65,16 @@ class RestoresCampaign {
               + ".shell sleep 0.02\n.restore '%1$s.backup'\n"
               + inserts(200, 20));
       awaitDoubt(node);
-      resetToFile(cluster);
+      resetAndRestore(cluster);
 
       both(cluster, ".backup '%1$s.backup'\n" + MIGRATION);
       assertLikePlain(cluster);
       both(cluster, ".restore '%1$s.backup'\n");
       awaitDoubt(node);
-      assertThat(Run.marmot(node, "reset", "--to-file", "--dry-run").text())
-          .containsPattern("(?s)added +1\\b.*gone +3\\b.*same +1\\b.*\\bt +22\\b.*wider +2\\b")
-          .contains("drop table added", "create table gone", "replace table t", "drop view more")
-          .contains("drop index same_v", "drop trigger later", "set user_version to 3");
+
       assertThat(Run.marmot(node, "reset", "--to-cluster", "--dry-run").text())
           .contains("create table added", "drop table gone", "set user_version to 4");
-      resetToFile(cluster);
-      assertThat(node.logText()).contains("{added=1, gone=3, same=1, t=22, wider=2}");
+      resetAndRestore(cluster);
 
       // A backup without Marmot's tables, as a snapshot store gives it.
       String backup = "--db-path=" + node.database() + ".backup";
@@ -87,7 +83,7 @@ class RestoresCampaign {
       assertLikePlain(cluster);
       both(cluster, ".restore '%1$s.backup'\n");
       awaitDoubt(node);
-      resetToFile(cluster);
+      resetAndRestore(cluster);
     }
   }
 
@@ -144,12 +140,13 @@ class RestoresCampaign {
     await().untilAsserted(() -> assertThat(node.get("/readyz").body()).contains("FILE_IN_DOUBT"));
   }
 
-  private void resetToFile(Cluster cluster) throws Exception {
+  private void resetAndRestore(Cluster cluster) throws Exception {
     NodeProcess node = cluster.node(1);
-    assertThat(Run.marmot(node, "reset", "--to-file").exitCode()).isZero();
+    assertThat(Run.marmot(node, "reset", "--to-cluster").exitCode()).isZero();
     assertThat(node.awaitExit(Duration.ofSeconds(30))).isEqualTo(1);
     node.start();
     cluster.awaitReady();
+    RecoveryCampaign.restoreKeptCopy(node);
     assertLikePlain(cluster);
   }
 

@@ -1,5 +1,6 @@
 package dev.marmot.node.control;
 
+import com.google.common.base.CaseFormat;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
@@ -22,6 +23,13 @@ final class QueryFields {
    * @throws ControlException when one cannot be read
    */
   static DynamicMessage read(Descriptor type, Function<String, @Nullable String> parameters) {
+    for (String removed : type.toProto().getReservedNameList()) {
+      // To ignore it could do the opposite of what the caller wants.
+      String name = CaseFormat.LOWER_UNDERSCORE.to(CaseFormat.LOWER_CAMEL, removed);
+      if (parameters.apply(name) != null) {
+        throw new ControlException(Kind.INVALID, name + ": unknown parameter");
+      }
+    }
     DynamicMessage.Builder request = DynamicMessage.newBuilder(type);
     for (FieldDescriptor field : type.getFields()) {
       String name = name(field);

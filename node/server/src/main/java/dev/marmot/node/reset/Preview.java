@@ -4,14 +4,18 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.ResetReply;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.backup.RestorePlan;
+import dev.marmot.sqlite.backup.SchemaRestore;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Compares what is in the place of this node's file with a snapshot of another node. Confined to
@@ -23,7 +27,7 @@ import java.util.List;
 public final class Preview {
   private final Path database;
   private final Path scratch;
-  private final CopyComparison comparison;
+  private final StoreOptions options;
   private final Fetch fetch;
 
   /** Brings a snapshot of any other node into a directory. */
@@ -39,12 +43,12 @@ public final class Preview {
   public Preview(Path database, Path scratch, StoreOptions options, Fetch fetch) {
     this.database = database;
     this.scratch = scratch;
-    this.comparison = new CopyComparison(options);
+    this.options = options;
     this.fetch = fetch;
   }
 
-  /** What a reset would change: in the cluster if the file wins, otherwise in the file. */
-  ResetReply changes(boolean toFile) {
+  /** What a reset would change in the file. */
+  ResetReply changes() {
     Path copy = scratch.resolve("file.db");
     try {
       try {
@@ -54,9 +58,7 @@ public final class Preview {
         for (String suffix : List.of("", "-wal")) {
           copy(beside(database, suffix), beside(copy, suffix));
         }
-        return toFile
-            ? comparison.compare(cluster.path(), comparison.prepare(copy))
-            : comparison.compare(copy, cluster);
+        return compare(copy, cluster);
       } finally {
         delete();
       }
@@ -66,6 +68,20 @@ public final class Preview {
       Thread.currentThread().interrupt();
       throw new ControlException(Kind.UNAVAILABLE, "cannot compare: this node is stopping", e);
     }
+  }
+
+  private ResetReply compare(Path copy, SqliteSnapshot cluster) {
+    StoreOptions plain =
+        StoreOptions.defaults(options.name() + "-preview").withExcluded(options.excluded());
+    Map<String, Long> rows;
+    try (SqliteReplicaStore store = SqliteReplicaStore.open(copy, plain)) {
+      rows = store.restore(cluster, true);
+    }
+    RestorePlan plan = SchemaRestore.plan(copy, cluster, options.excluded());
+    ResetReply.Builder reply = ResetReply.newBuilder().addAllSchemaChanges(plan.changes());
+    plan.rows(rows)
+        .forEach((table, count) -> reply.addTablesBuilder().setTable(table).setRows(count));
+    return reply.build();
   }
 
   private static Path beside(Path file, String suffix) {

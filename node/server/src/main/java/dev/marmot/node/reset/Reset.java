@@ -11,8 +11,6 @@ import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,7 +27,6 @@ import java.util.function.Consumer;
 public final class Reset implements AutoCloseable {
   private static final long ANSWERED_WITHIN_MILLIS = 500;
 
-  private final Path database;
   private final NodeDirectory directory;
   private final SqliteReplicaStore store;
   private final RaftNode raft;
@@ -42,13 +39,11 @@ public final class Reset implements AutoCloseable {
    */
   public Reset(
       String self,
-      Path database,
       NodeDirectory directory,
       SqliteReplicaStore store,
       RaftNode raft,
       Preview preview,
       Consumer<Throwable> end) {
-    this.database = database;
     this.directory = directory;
     this.store = store;
     this.raft = raft;
@@ -64,13 +59,11 @@ public final class Reset implements AutoCloseable {
 
   private ResetReply run(ResetRequest request) {
     try {
-      if (!abandonsRestore(request)) {
-        check(request.getToFile());
-      }
+      check(request);
       if (request.getDryRun()) {
-        return preview.changes(request.getToFile());
+        return preview.changes();
       }
-      directory.reset(Optional.of(new ResetNote(request.getToFile(), Optional.empty())));
+      directory.reset(Optional.of(ResetNote.TO_CLUSTER));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -84,15 +77,12 @@ public final class Reset implements AutoCloseable {
     return ResetReply.getDefaultInstance();
   }
 
-  /** A reset to the file that cannot finish is left by a reset to the cluster. */
-  private boolean abandonsRestore(ResetRequest request) throws IOException {
-    return !request.getToFile()
-        && !request.getDryRun()
-        && directory.reset().flatMap(ResetNote::copy).isPresent();
-  }
-
-  private void check(boolean toFile) {
-    if (store.doubt().isEmpty()) {
+  private void check(ResetRequest request) {
+    if (!request.getUnknownFields().asMap().isEmpty()) {
+      // It may ask for the opposite of what this node would do.
+      throw invalid(
+          "the request has an option that this node does not know; use the node's own version of marmot");
+    } else if (store.doubt().isEmpty()) {
       throw invalid(
           "the file is the one that this node replicates; to take the cluster's rows anyway, start"
               + " it with --adopt");
@@ -100,8 +90,6 @@ public final class Reset implements AutoCloseable {
       throw invalid(
           "no other node has the rows of the cluster; stop this one, run `marmot cleanup` on the"
               + " file to keep, move its raft directory aside, and start it again");
-    } else if (toFile && !Files.exists(database)) {
-      throw invalid("there is no file " + database + "; put one there, or use --to-cluster");
     }
   }
 

@@ -2,9 +2,7 @@
  * {@code marmot reset}: the way on for a node whose file changed under it.
  *
  * <p>Main type: {@link dev.marmot.node.reset.Reset}, which notes what the operator decided and ends
- * the node. Its next start takes the rows of the cluster, and {@link
- * dev.marmot.node.reset.ReturningRows} then writes those of the file over them where that was
- * wanted.
+ * the node. Its next start takes the rows of the cluster.
  */
 @NullMarked
 package dev.marmot.node.reset;

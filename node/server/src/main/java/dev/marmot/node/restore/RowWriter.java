@@ -22,7 +22,7 @@ record RowWriter(Path database, SqliteReplicaStore store, boolean withSchema) {
     if (withSchema && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
       Map<String, Long> differing = new HashMap<>(store.restore(backup, true));
       differing.values().removeIf(rows -> rows == 0);
-      SchemaRestore.runWithRows(database, backup, excluded, differing.keySet());
+      SchemaRestore.run(database, backup, excluded, differing.keySet());
     }
     RestoreCheck check = new RestoreCheck(database, backup, excluded, store.watchWrites());
     var unused = store.restore(backup, mode);

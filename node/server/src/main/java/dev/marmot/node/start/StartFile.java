@@ -4,7 +4,6 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
-import dev.marmot.node.identity.ResetNote;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
@@ -57,8 +56,7 @@ final class StartFile implements AutoCloseable {
   }
 
   /** Opens the file, which a newcomer may have copied from somewhere. */
-  SqliteReplicaStore open(boolean newcomer, boolean adopts, Optional<ResetNote> reset)
-      throws IOException {
+  SqliteReplicaStore open(boolean newcomer, boolean adopts) throws IOException {
     progress.accept("opening the file");
     Path holder = placeholder.prepare();
     InitialContent content =
@@ -96,12 +94,8 @@ final class StartFile implements AutoCloseable {
       if (!renewed) {
         store.requireInstall();
       }
-      if (reset.isPresent()) {
-        directory.reset(reset.get().begun(kept));
-      }
-    } else if (reset.isPresent()) {
-      directory.reset(Optional.empty()); // the file is gone, so that only the cluster has rows
     }
+    directory.reset(Optional.empty());
     return store;
   }
 

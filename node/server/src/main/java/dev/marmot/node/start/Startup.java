@@ -3,7 +3,6 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.feed.NodeMirror;
 import dev.marmot.node.identity.NodeDirectory;
-import dev.marmot.node.identity.ResetNote;
 import dev.marmot.node.identity.StartCheck;
 import dev.marmot.node.identity.StartCheck.FileFacts;
 import dev.marmot.node.replication.order.EpochCounter;
@@ -98,9 +97,8 @@ public final class Startup {
       directory.epochsAfter(newestEpoch(cluster.get().getKnown()));
     }
     EpochCounter epochs = directory.epochCounter();
-    Optional<ResetNote> reset = directory.reset().filter(note -> note.copy().isEmpty());
-    boolean adopts = config.raft().adopt() || reset.isPresent();
-    SqliteReplicaStore store = file.open(newcomer, adopts && !fileLost, reset);
+    boolean adopts = config.raft().adopt() || directory.reset().isPresent();
+    SqliteReplicaStore store = file.open(newcomer, adopts && !fileLost);
     try {
       boolean trusted = fileLost || newcomer || adopts;
       identify(store, wanted, trusted, stored);

@@ -13,21 +13,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class ResetNoteTest {
   @Test
   void aNote_survivesInTheDirectory_untilItIsDone(@TempDir Path path) throws IOException {
-    Path copy = path.resolve("app.db.before-1");
-    ResetNote toFile = new ResetNote(true, Optional.empty());
-    ResetNote toCluster = new ResetNote(false, Optional.empty());
-    assertThat(toCluster.begun(copy)).isEmpty();
+
     try (NodeDirectory directory = NodeDirectory.open(path.resolve("raft"))) {
       assertThat(directory.reset()).isEmpty();
-      for (ResetNote note : new ResetNote[] {toFile, toCluster, toFile.begun(copy).orElseThrow()}) {
-        directory.reset(Optional.of(note));
-        assertThat(directory.reset()).contains(note);
-      }
-      assertThat(directory.reset().flatMap(ResetNote::copy)).contains(copy);
+      directory.reset(Optional.of(ResetNote.TO_CLUSTER));
+      assertThat(directory.reset()).contains(ResetNote.TO_CLUSTER);
       directory.reset(Optional.empty());
       assertThat(directory.reset()).isEmpty();
-      Files.writeString(directory.path().resolve("reset"), "to nowhere");
-      assertThatThrownBy(directory::reset).hasMessageContaining("run `marmot reset` again");
+      Files.writeString(directory.path().resolve("reset"), "to-file\n/data/app.db.before-1");
+      assertThatThrownBy(directory::reset)
+          .hasMessageContainingAll("/data/app.db.before-1", "marmot restore", "delete it");
     }
   }
 }

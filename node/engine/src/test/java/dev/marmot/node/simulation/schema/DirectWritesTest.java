@@ -20,6 +20,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -256,10 +257,8 @@ class DirectWritesTest {
     for (String change : List.of("DELETE FROM f WHERE rowid=1", "ALTER TABLE f RENAME TO g")) {
       trial.writeOnly(2, "INSERT INTO f(rowid, a) VALUES(3,'later');" + change);
       trial.rest();
-      var unused =
-          SchemaRestore.run(
-              place.resolve("n1.db"), backup, TablePatterns.NONE, place.resolve("former.db"));
-      var unusedToo = store.restore(backup, false);
+      SchemaRestore.run(place.resolve("n1.db"), backup, TablePatterns.NONE, Set.of());
+      var unused = store.restore(backup, false);
       trial.rest();
       trial.assertNodes(TEXTS, "SELECT rowid, rank FROM f('red')");
     }
