@@ -13,6 +13,7 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -75,7 +76,9 @@ final class RefusedUnsentRowsTest {
       nodes.add(this);
     }
 
-    void assertLoggedAndWarned() {
+    void assertLoggedAndWarned() throws IOException {
+      var unused =
+          file.store.kept().archiveConflicts(directory.resolve("conflicts"), () -> Long.MAX_VALUE);
       assertThat(file.conflicts().stream().map(it -> it.conflict().losing().keyHash()).distinct())
           .hasSize(ROW_COUNT);
       until(() -> !file.store.kept().removedRows().step());

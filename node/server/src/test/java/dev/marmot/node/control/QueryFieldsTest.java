@@ -1,14 +1,26 @@
 package dev.marmot.node.control;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.google.protobuf.Descriptors.Descriptor;
 import dev.marmot.node.Mutations;
+import dev.marmot.proto.v1.ResetRequest;
 import dev.marmot.proto.v1.StatusRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class QueryFieldsTest {
+  @Test
+  void aRemovedParameter_isRefused() {
+    assertThatThrownBy(
+            () -> QueryFields.read(ResetRequest.getDescriptor(), Map.of("toFile", "true")::get))
+        .isInstanceOf(ControlException.class)
+        .hasMessage("toFile: unknown parameter");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = ' ',

@@ -49,6 +49,7 @@ public final class Interrupted {
   private final Listener listener;
   private int left;
   private boolean fails;
+  private boolean failsCommit;
 
   public Interrupted(Listener listener) {
     this.listener = listener;
@@ -64,6 +65,11 @@ public final class Interrupted {
   public void failAt(int call) {
     left = call;
     fails = true;
+  }
+
+  /** The next apply transaction fails just before its commit. */
+  public void failNextCommit() {
+    failsCommit = true;
   }
 
   public boolean hasStruck() {
@@ -85,6 +91,10 @@ public final class Interrupted {
             type.getClassLoader(),
             new Class<?>[] {type},
             (self, method, arguments) -> {
+              if (failsCommit && method.getName().equals("commit")) {
+                failsCommit = false;
+                throw new Failed();
+              }
               boolean writes = WRITING.contains(method.getName());
               pass(writes);
               if (target instanceof ReplicaStore && BEGINNING.contains(method.getName())) {

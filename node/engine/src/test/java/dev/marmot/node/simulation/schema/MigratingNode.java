@@ -26,7 +26,6 @@ import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.ChecksumMismatchException;
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
@@ -83,7 +82,6 @@ final class MigratingNode implements AutoCloseable {
   /** Whether schema changes wait here until somebody lets them be made. */
   private boolean holds;
 
-  private boolean failsCommit;
   private BooleanSupplier patience = () -> false;
   private long freeBytes = Long.MAX_VALUE;
 
@@ -415,9 +413,8 @@ final class MigratingNode implements AutoCloseable {
 
   /** Applies a transaction that fails just before its commit, as on a full disk. */
   void failToApply() {
-    failsCommit = true;
-    assertThatThrownBy(this::catchUp).hasMessage("the disk is full");
-    failsCommit = false;
+    life().interrupted().failNextCommit();
+    assertThatThrownBy(this::catchUp).isInstanceOf(Interrupted.Failed.class);
   }
 
   void settle() {
@@ -444,12 +441,6 @@ final class MigratingNode implements AutoCloseable {
   }
 
   private final class Holding implements Applier.Observer {
-    @Override
-    public void removing(List<Conflict> rows) {
-      if (failsCommit) {
-        throw new IllegalStateException("the disk is full");
-      }
-    }
 
     @Override
     public BooleanSupplier patienceFor(long position) {
