@@ -66,19 +66,21 @@ final class RefusedUnsentRowsTest {
     final Side file;
     final Replicator replicator;
 
-    Peer(int id) throws SQLException {
+    Peer(int id) throws SQLException, IOException {
       this.id = id;
       StoreOptions options =
           StoreOptions.defaults("n" + id).withSchema(new SchemaPace(Duration.ZERO));
       file = Side.open(directory, id, options, PLAIN);
+      var unused =
+          file.store
+              .kept()
+              .archiveConflicts(directory.resolve("conflicts" + id), () -> Long.MAX_VALUE);
       OriginOptions sending = OriginOptions.DEFAULT.withInlineLimit(1 << 16);
       replicator = new Replicator(id, file.store, new Epochs(), sending, ApplierOptions.DEFAULT);
       nodes.add(this);
     }
 
-    void assertLoggedAndWarned() throws IOException {
-      var unused =
-          file.store.kept().archiveConflicts(directory.resolve("conflicts"), () -> Long.MAX_VALUE);
+    void assertLoggedAndWarned() {
       assertThat(file.conflicts().stream().map(it -> it.conflict().losing().keyHash()).distinct())
           .hasSize(ROW_COUNT);
       until(() -> !file.store.kept().removedRows().step());
